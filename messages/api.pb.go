@@ -17262,7 +17262,10 @@ type ExportSummary struct {
 	// The hashes of the blobs that the data names, but that have no intact copy.
 	LostBlobs []string `protobuf:"bytes,7,rep,name=lost_blobs,json=lostBlobs,proto3" json:"lost_blobs,omitempty"`
 	// The requested call IDs and actors that have no data.
-	Unmatched     []string `protobuf:"bytes,8,rep,name=unmatched,proto3" json:"unmatched,omitempty"`
+	Unmatched []string `protobuf:"bytes,8,rep,name=unmatched,proto3" json:"unmatched,omitempty"`
+	// Whether the shards of a processor were read at different times. The export can then lack calls
+	// that were on their way between them.
+	SpansTime     bool `protobuf:"varint,9,opt,name=spans_time,json=spansTime,proto3" json:"spans_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -17351,6 +17354,13 @@ func (x *ExportSummary) GetUnmatched() []string {
 		return x.Unmatched
 	}
 	return nil
+}
+
+func (x *ExportSummary) GetSpansTime() bool {
+	if x != nil {
+		return x.SpansTime
+	}
+	return false
 }
 
 type ImportRequest struct {
@@ -24825,7 +24835,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12'\n" +
 	"\x04logs\x18\x02 \x03(\v2\x13.flow.v1.AttemptLogR\x04logs\x12\x14\n" +
 	"\x05items\x18\x03 \x03(\tR\x05items\x12*\n" +
-	"\ajournal\x18\x04 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\xdf\x01\n" +
+	"\ajournal\x18\x04 \x01(\v2\x10.flow.v1.JournalR\ajournal\"\x84\x02\n" +
 	"\rExportSummary\x12\x12\n" +
 	"\x04time\x18\x01 \x01(\x03R\x04time\x12\x18\n" +
 	"\anetwork\x18\x02 \x01(\tR\anetwork\x12\x16\n" +
@@ -24836,7 +24846,9 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05blobs\x18\x06 \x01(\x04R\x05blobs\x12\x1d\n" +
 	"\n" +
 	"lost_blobs\x18\a \x03(\tR\tlostBlobs\x12\x1c\n" +
-	"\tunmatched\x18\b \x03(\tR\tunmatched\"\x91\x02\n" +
+	"\tunmatched\x18\b \x03(\tR\tunmatched\x12#\n" +
+	"\n" +
+	"spans_time\x18\t \x01(\bB\x04\xa8\xb5\x18\x10R\tspansTime\"\x91\x02\n" +
 	"\rImportRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12.\n" +
 	"\x06actors\x18\x02 \x03(\v2\x16.flow.v1.ImportedActorR\x06actors\x12#\n" +

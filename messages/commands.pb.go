@@ -5828,6 +5828,206 @@ func (x *AnswerReceived) GetPosition() uint64 {
 	return 0
 }
 
+// BackfillShard reports to a socket's home that a shard has not received an answer in time. The copies
+// on their way and all later ones then count as backfilled. It needs Level080.
+type BackfillShard struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // id
+	Copy          *Deliveries            `protobuf:"bytes,2,opt,name=copy,proto3" json:"copy,omitempty"`     // one of Enqueued.copies
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackfillShard) Reset() {
+	*x = BackfillShard{}
+	mi := &file_messages_commands_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackfillShard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackfillShard) ProtoMessage() {}
+
+func (x *BackfillShard) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackfillShard.ProtoReflect.Descriptor instead.
+func (*BackfillShard) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *BackfillShard) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *BackfillShard) GetCopy() *Deliveries {
+	if x != nil {
+		return x.Copy
+	}
+	return nil
+}
+
+// LendSlots passes parts of a processor's limits from one of its shards to another. It needs Level080.
+type LendSlots struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`                   // id
+	From          uint32                 `protobuf:"varint,2,opt,name=from,proto3" json:"from,omitempty"`                            // the sender's partition
+	Wants         bool                   `protobuf:"varint,3,opt,name=wants,proto3" json:"wants,omitempty"`                          // the sender recalls its loans, and asks for the receiver's unused part
+	LentSlots     uint32                 `protobuf:"varint,4,opt,name=lent_slots,json=lentSlots,proto3" json:"lent_slots,omitempty"` // of ConfigureProcessor.concurrency
+	LentCalls     uint32                 `protobuf:"varint,5,opt,name=lent_calls,json=lentCalls,proto3" json:"lent_calls,omitempty"` // of ConfigureProcessor.call_limit
+	ReturnedSlots uint32                 `protobuf:"varint,6,opt,name=returned_slots,json=returnedSlots,proto3" json:"returned_slots,omitempty"`
+	ReturnedCalls uint32                 `protobuf:"varint,7,opt,name=returned_calls,json=returnedCalls,proto3" json:"returned_calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LendSlots) Reset() {
+	*x = LendSlots{}
+	mi := &file_messages_commands_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LendSlots) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LendSlots) ProtoMessage() {}
+
+func (x *LendSlots) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LendSlots.ProtoReflect.Descriptor instead.
+func (*LendSlots) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *LendSlots) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *LendSlots) GetFrom() uint32 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *LendSlots) GetWants() bool {
+	if x != nil {
+		return x.Wants
+	}
+	return false
+}
+
+func (x *LendSlots) GetLentSlots() uint32 {
+	if x != nil {
+		return x.LentSlots
+	}
+	return 0
+}
+
+func (x *LendSlots) GetLentCalls() uint32 {
+	if x != nil {
+		return x.LentCalls
+	}
+	return 0
+}
+
+func (x *LendSlots) GetReturnedSlots() uint32 {
+	if x != nil {
+		return x.ReturnedSlots
+	}
+	return 0
+}
+
+func (x *LendSlots) GetReturnedCalls() uint32 {
+	if x != nil {
+		return x.ReturnedCalls
+	}
+	return 0
+}
+
+// CopySources gives a new shard the order in which its processor's home has seen code arrive. It needs Level080.
+type CopySources struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Sources       []byte                 `protobuf:"bytes,2,opt,name=sources,proto3" json:"sources,omitempty"`     // an encoded CodeSources
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopySources) Reset() {
+	*x = CopySources{}
+	mi := &file_messages_commands_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopySources) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopySources) ProtoMessage() {}
+
+func (x *CopySources) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopySources.ProtoReflect.Descriptor instead.
+func (*CopySources) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *CopySources) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *CopySources) GetSources() []byte {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
 // Undelivered records in a call's history that one of its answers was rejected. It needs LevelAsks.
 type Undelivered struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5839,7 +6039,7 @@ type Undelivered struct {
 
 func (x *Undelivered) Reset() {
 	*x = Undelivered{}
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5851,7 +6051,7 @@ func (x *Undelivered) String() string {
 func (*Undelivered) ProtoMessage() {}
 
 func (x *Undelivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5864,7 +6064,7 @@ func (x *Undelivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undelivered.ProtoReflect.Descriptor instead.
 func (*Undelivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{41}
+	return file_messages_commands_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Undelivered) GetCall() []byte {
@@ -5896,7 +6096,7 @@ type BeginStep struct {
 
 func (x *BeginStep) Reset() {
 	*x = BeginStep{}
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5908,7 +6108,7 @@ func (x *BeginStep) String() string {
 func (*BeginStep) ProtoMessage() {}
 
 func (x *BeginStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5921,7 +6121,7 @@ func (x *BeginStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStep.ProtoReflect.Descriptor instead.
 func (*BeginStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{42}
+	return file_messages_commands_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *BeginStep) GetCall() *Enqueue {
@@ -5987,7 +6187,7 @@ type EndedStep struct {
 
 func (x *EndedStep) Reset() {
 	*x = EndedStep{}
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5999,7 +6199,7 @@ func (x *EndedStep) String() string {
 func (*EndedStep) ProtoMessage() {}
 
 func (x *EndedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6012,7 +6212,7 @@ func (x *EndedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedStep.ProtoReflect.Descriptor instead.
 func (*EndedStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{43}
+	return file_messages_commands_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *EndedStep) GetStep() *Step {
@@ -6111,7 +6311,7 @@ type ChildMetrics struct {
 
 func (x *ChildMetrics) Reset() {
 	*x = ChildMetrics{}
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6123,7 +6323,7 @@ func (x *ChildMetrics) String() string {
 func (*ChildMetrics) ProtoMessage() {}
 
 func (x *ChildMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6136,7 +6336,7 @@ func (x *ChildMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildMetrics.ProtoReflect.Descriptor instead.
 func (*ChildMetrics) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{44}
+	return file_messages_commands_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ChildMetrics) GetName() string {
@@ -6173,7 +6373,7 @@ type DiscardedAnswer struct {
 
 func (x *DiscardedAnswer) Reset() {
 	*x = DiscardedAnswer{}
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6185,7 +6385,7 @@ func (x *DiscardedAnswer) String() string {
 func (*DiscardedAnswer) ProtoMessage() {}
 
 func (x *DiscardedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6198,7 +6398,7 @@ func (x *DiscardedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedAnswer.ProtoReflect.Descriptor instead.
 func (*DiscardedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{45}
+	return file_messages_commands_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DiscardedAnswer) GetInput() uint32 {
@@ -6233,7 +6433,7 @@ type Throttle struct {
 
 func (x *Throttle) Reset() {
 	*x = Throttle{}
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6245,7 +6445,7 @@ func (x *Throttle) String() string {
 func (*Throttle) ProtoMessage() {}
 
 func (x *Throttle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6258,7 +6458,7 @@ func (x *Throttle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throttle.ProtoReflect.Descriptor instead.
 func (*Throttle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{46}
+	return file_messages_commands_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Throttle) GetTarget() string {
@@ -6313,7 +6513,7 @@ type PutChunk struct {
 
 func (x *PutChunk) Reset() {
 	*x = PutChunk{}
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6325,7 +6525,7 @@ func (x *PutChunk) String() string {
 func (*PutChunk) ProtoMessage() {}
 
 func (x *PutChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6338,7 +6538,7 @@ func (x *PutChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutChunk.ProtoReflect.Descriptor instead.
 func (*PutChunk) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{47}
+	return file_messages_commands_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PutChunk) GetHash() []byte {
@@ -6414,7 +6614,7 @@ type EnqueueBatch struct {
 
 func (x *EnqueueBatch) Reset() {
 	*x = EnqueueBatch{}
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6426,7 +6626,7 @@ func (x *EnqueueBatch) String() string {
 func (*EnqueueBatch) ProtoMessage() {}
 
 func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6439,7 +6639,7 @@ func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBatch.ProtoReflect.Descriptor instead.
 func (*EnqueueBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{48}
+	return file_messages_commands_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *EnqueueBatch) GetFirst() []byte {
@@ -6559,7 +6759,7 @@ type EnqueueLane struct {
 
 func (x *EnqueueLane) Reset() {
 	*x = EnqueueLane{}
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6571,7 +6771,7 @@ func (x *EnqueueLane) String() string {
 func (*EnqueueLane) ProtoMessage() {}
 
 func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6584,7 +6784,7 @@ func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueLane.ProtoReflect.Descriptor instead.
 func (*EnqueueLane) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{49}
+	return file_messages_commands_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *EnqueueLane) GetItems() []*Parcel {
@@ -6618,7 +6818,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6630,7 +6830,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6643,7 +6843,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{50}
+	return file_messages_commands_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Grant) GetSession() string {
@@ -6749,7 +6949,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6761,7 +6961,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6774,7 +6974,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+	return file_messages_commands_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Revoke) GetSession() string {
@@ -6809,7 +7009,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6821,7 +7021,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6834,7 +7034,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{52}
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *EndSession) GetSession() string {
@@ -6864,7 +7064,7 @@ type ExpireSlots struct {
 
 func (x *ExpireSlots) Reset() {
 	*x = ExpireSlots{}
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6876,7 +7076,7 @@ func (x *ExpireSlots) String() string {
 func (*ExpireSlots) ProtoMessage() {}
 
 func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6889,7 +7089,7 @@ func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSlots.ProtoReflect.Descriptor instead.
 func (*ExpireSlots) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{53}
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExpireSlots) GetSession() string {
@@ -6925,7 +7125,7 @@ type ExpiredSlot struct {
 
 func (x *ExpiredSlot) Reset() {
 	*x = ExpiredSlot{}
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6937,7 +7137,7 @@ func (x *ExpiredSlot) String() string {
 func (*ExpiredSlot) ProtoMessage() {}
 
 func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6950,7 +7150,7 @@ func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredSlot.ProtoReflect.Descriptor instead.
 func (*ExpiredSlot) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExpiredSlot) GetSlot() string {
@@ -6985,7 +7185,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6997,7 +7197,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7010,7 +7210,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ForgetNode) GetNode() string {
@@ -7062,7 +7262,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7074,7 +7274,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7087,7 +7287,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Complete) GetSession() string {
@@ -7283,7 +7483,7 @@ type Snooze struct {
 
 func (x *Snooze) Reset() {
 	*x = Snooze{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7295,7 +7495,7 @@ func (x *Snooze) String() string {
 func (*Snooze) ProtoMessage() {}
 
 func (x *Snooze) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7308,7 +7508,7 @@ func (x *Snooze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snooze.ProtoReflect.Descriptor instead.
 func (*Snooze) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Snooze) GetAfter() int64 {
@@ -7336,7 +7536,7 @@ type CompleteBatch struct {
 
 func (x *CompleteBatch) Reset() {
 	*x = CompleteBatch{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7348,7 +7548,7 @@ func (x *CompleteBatch) String() string {
 func (*CompleteBatch) ProtoMessage() {}
 
 func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7361,7 +7561,7 @@ func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteBatch.ProtoReflect.Descriptor instead.
 func (*CompleteBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CompleteBatch) GetCompletes() []*Complete {
@@ -7383,7 +7583,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7395,7 +7595,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7408,7 +7608,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Cancel) GetCall() []byte {
@@ -7444,7 +7644,7 @@ type BlockParent struct {
 
 func (x *BlockParent) Reset() {
 	*x = BlockParent{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7456,7 +7656,7 @@ func (x *BlockParent) String() string {
 func (*BlockParent) ProtoMessage() {}
 
 func (x *BlockParent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7469,7 +7669,7 @@ func (x *BlockParent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockParent.ProtoReflect.Descriptor instead.
 func (*BlockParent) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BlockParent) GetCall() []byte {
@@ -7496,7 +7696,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7508,7 +7708,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7521,7 +7721,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Tick) GetWall() int64 {
@@ -7545,7 +7745,7 @@ type ClockGap struct {
 
 func (x *ClockGap) Reset() {
 	*x = ClockGap{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7557,7 +7757,7 @@ func (x *ClockGap) String() string {
 func (*ClockGap) ProtoMessage() {}
 
 func (x *ClockGap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7570,7 +7770,7 @@ func (x *ClockGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockGap.ProtoReflect.Descriptor instead.
 func (*ClockGap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ClockGap) GetSince() int64 {
@@ -7605,7 +7805,7 @@ type SetDiskHold struct {
 
 func (x *SetDiskHold) Reset() {
 	*x = SetDiskHold{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7617,7 +7817,7 @@ func (x *SetDiskHold) String() string {
 func (*SetDiskHold) ProtoMessage() {}
 
 func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7630,7 +7830,7 @@ func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDiskHold.ProtoReflect.Descriptor instead.
 func (*SetDiskHold) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SetDiskHold) GetOn() bool {
@@ -7673,15 +7873,16 @@ type ConfigureProcessor struct {
 	// The methods that the commit lacks, sorted. With git, it is set only if after_retries is stall. From
 	// LevelMethods on.
 	MissingMethods []*MissingMethod `protobuf:"bytes,850,rep,name=missing_methods,json=missingMethods,proto3" json:"missing_methods,omitempty"`
-	Shards         uint32           `protobuf:"varint,910,opt,name=shards,proto3" json:"shards,omitempty"`  // as Processor.open_shards
-	Periods        []*ValuePeriod   `protobuf:"bytes,931,rep,name=periods,proto3" json:"periods,omitempty"` // without their declarations; from Level080 on
+	Shards         uint32           `protobuf:"varint,910,opt,name=shards,proto3" json:"shards,omitempty"`          // as Processor.open_shards
+	Lenders        []uint32         `protobuf:"varint,911,rep,packed,name=lenders,proto3" json:"lenders,omitempty"` // with shards: the open ones, which lend each other slots; from Level080 on
+	Periods        []*ValuePeriod   `protobuf:"bytes,931,rep,name=periods,proto3" json:"periods,omitempty"`         // without their declarations; from Level080 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ConfigureProcessor) Reset() {
 	*x = ConfigureProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7693,7 +7894,7 @@ func (x *ConfigureProcessor) String() string {
 func (*ConfigureProcessor) ProtoMessage() {}
 
 func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7706,7 +7907,7 @@ func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureProcessor.ProtoReflect.Descriptor instead.
 func (*ConfigureProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ConfigureProcessor) GetProcessor() string {
@@ -7898,6 +8099,13 @@ func (x *ConfigureProcessor) GetShards() uint32 {
 	return 0
 }
 
+func (x *ConfigureProcessor) GetLenders() []uint32 {
+	if x != nil {
+		return x.Lenders
+	}
+	return nil
+}
+
 func (x *ConfigureProcessor) GetPeriods() []*ValuePeriod {
 	if x != nil {
 		return x.Periods
@@ -7916,7 +8124,7 @@ type MissingMethod struct {
 
 func (x *MissingMethod) Reset() {
 	*x = MissingMethod{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7928,7 +8136,7 @@ func (x *MissingMethod) String() string {
 func (*MissingMethod) ProtoMessage() {}
 
 func (x *MissingMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7941,7 +8149,7 @@ func (x *MissingMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingMethod.ProtoReflect.Descriptor instead.
 func (*MissingMethod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *MissingMethod) GetFunction() string {
@@ -7974,7 +8182,7 @@ type QueueRouting struct {
 
 func (x *QueueRouting) Reset() {
 	*x = QueueRouting{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7986,7 +8194,7 @@ func (x *QueueRouting) String() string {
 func (*QueueRouting) ProtoMessage() {}
 
 func (x *QueueRouting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7999,7 +8207,7 @@ func (x *QueueRouting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRouting.ProtoReflect.Descriptor instead.
 func (*QueueRouting) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *QueueRouting) GetPrefix() string {
@@ -8058,7 +8266,7 @@ type QueueRoute struct {
 
 func (x *QueueRoute) Reset() {
 	*x = QueueRoute{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8070,7 +8278,7 @@ func (x *QueueRoute) String() string {
 func (*QueueRoute) ProtoMessage() {}
 
 func (x *QueueRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8083,7 +8291,7 @@ func (x *QueueRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
 func (*QueueRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *QueueRoute) GetName() string {
@@ -8134,7 +8342,7 @@ type CanaryRoute struct {
 
 func (x *CanaryRoute) Reset() {
 	*x = CanaryRoute{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8146,7 +8354,7 @@ func (x *CanaryRoute) String() string {
 func (*CanaryRoute) ProtoMessage() {}
 
 func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8159,7 +8367,7 @@ func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
 func (*CanaryRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CanaryRoute) GetId() uint64 {
@@ -8203,7 +8411,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8215,7 +8423,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8228,7 +8436,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -8268,7 +8476,7 @@ type StoreCode struct {
 
 func (x *StoreCode) Reset() {
 	*x = StoreCode{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8280,7 +8488,7 @@ func (x *StoreCode) String() string {
 func (*StoreCode) ProtoMessage() {}
 
 func (x *StoreCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8293,7 +8501,7 @@ func (x *StoreCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
 func (*StoreCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *StoreCode) GetProcessor() string {
@@ -8349,7 +8557,7 @@ type PruneCode struct {
 
 func (x *PruneCode) Reset() {
 	*x = PruneCode{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8361,7 +8569,7 @@ func (x *PruneCode) String() string {
 func (*PruneCode) ProtoMessage() {}
 
 func (x *PruneCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8374,7 +8582,7 @@ func (x *PruneCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
 func (*PruneCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *PruneCode) GetProcessor() string {
@@ -8440,7 +8648,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8452,7 +8660,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8465,7 +8673,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -8759,7 +8967,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8771,7 +8979,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8784,7 +8992,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Route) GetPartitions() []uint32 {
@@ -8817,7 +9025,7 @@ type ConfigureClass struct {
 
 func (x *ConfigureClass) Reset() {
 	*x = ConfigureClass{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8829,7 +9037,7 @@ func (x *ConfigureClass) String() string {
 func (*ConfigureClass) ProtoMessage() {}
 
 func (x *ConfigureClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8842,7 +9050,7 @@ func (x *ConfigureClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureClass.ProtoReflect.Descriptor instead.
 func (*ConfigureClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ConfigureClass) GetProcessor() string {
@@ -8904,7 +9112,7 @@ type MoveActors struct {
 
 func (x *MoveActors) Reset() {
 	*x = MoveActors{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8916,7 +9124,7 @@ func (x *MoveActors) String() string {
 func (*MoveActors) ProtoMessage() {}
 
 func (x *MoveActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8929,7 +9137,7 @@ func (x *MoveActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveActors.ProtoReflect.Descriptor instead.
 func (*MoveActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MoveActors) GetProcessor() string {
@@ -9003,7 +9211,7 @@ type MovedActor struct {
 
 func (x *MovedActor) Reset() {
 	*x = MovedActor{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9015,7 +9223,7 @@ func (x *MovedActor) String() string {
 func (*MovedActor) ProtoMessage() {}
 
 func (x *MovedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9028,7 +9236,7 @@ func (x *MovedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedActor.ProtoReflect.Descriptor instead.
 func (*MovedActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *MovedActor) GetVersion() uint32 {
@@ -9091,7 +9299,7 @@ type WantActor struct {
 
 func (x *WantActor) Reset() {
 	*x = WantActor{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9103,7 +9311,7 @@ func (x *WantActor) String() string {
 func (*WantActor) ProtoMessage() {}
 
 func (x *WantActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9116,7 +9324,7 @@ func (x *WantActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantActor.ProtoReflect.Descriptor instead.
 func (*WantActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *WantActor) GetProcessor() string {
@@ -9188,7 +9396,7 @@ type FinishMove struct {
 
 func (x *FinishMove) Reset() {
 	*x = FinishMove{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9200,7 +9408,7 @@ func (x *FinishMove) String() string {
 func (*FinishMove) ProtoMessage() {}
 
 func (x *FinishMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9213,7 +9421,7 @@ func (x *FinishMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishMove.ProtoReflect.Descriptor instead.
 func (*FinishMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *FinishMove) GetProcessor() string {
@@ -9263,7 +9471,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9275,7 +9483,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9288,7 +9496,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Schedule) GetCron() string {
@@ -9385,7 +9593,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9397,7 +9605,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9410,7 +9618,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -9530,7 +9738,7 @@ type TickPeriod struct {
 
 func (x *TickPeriod) Reset() {
 	*x = TickPeriod{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9542,7 +9750,7 @@ func (x *TickPeriod) String() string {
 func (*TickPeriod) ProtoMessage() {}
 
 func (x *TickPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9555,7 +9763,7 @@ func (x *TickPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickPeriod.ProtoReflect.Descriptor instead.
 func (*TickPeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *TickPeriod) GetFirst() int64 {
@@ -9585,7 +9793,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9597,7 +9805,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9610,7 +9818,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -9653,7 +9861,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9665,7 +9873,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9678,7 +9886,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -9772,7 +9980,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9784,7 +9992,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9797,7 +10005,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -9946,7 +10154,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9958,7 +10166,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9971,7 +10179,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -10022,7 +10230,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10034,7 +10242,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10047,7 +10255,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -10154,7 +10362,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10166,7 +10374,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10179,7 +10387,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -10220,7 +10428,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10232,7 +10440,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10245,7 +10453,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -10319,7 +10527,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10331,7 +10539,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10344,7 +10552,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -10404,7 +10612,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10416,7 +10624,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10429,7 +10637,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -10487,7 +10695,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10499,7 +10707,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10512,7 +10720,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -10558,7 +10766,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10570,7 +10778,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10583,7 +10791,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -10639,7 +10847,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10651,7 +10859,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10664,7 +10872,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -10748,7 +10956,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10760,7 +10968,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10773,7 +10981,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -10851,7 +11059,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10863,7 +11071,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10876,7 +11084,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -10905,7 +11113,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10917,7 +11125,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10930,7 +11138,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -10963,7 +11171,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10975,7 +11183,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10988,7 +11196,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -11050,7 +11258,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11062,7 +11270,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11075,7 +11283,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -11104,7 +11312,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11116,7 +11324,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11129,7 +11337,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Ingest) GetSource() string {
@@ -11206,7 +11414,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11218,7 +11426,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11231,7 +11439,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -11307,7 +11515,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11319,7 +11527,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11332,7 +11540,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -11352,7 +11560,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11364,7 +11572,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11377,7 +11585,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -11396,7 +11604,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11408,7 +11616,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11421,7 +11629,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -11447,7 +11655,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11459,7 +11667,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11472,7 +11680,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -11521,7 +11729,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11533,7 +11741,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11546,7 +11754,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -11574,7 +11782,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11586,7 +11794,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11599,7 +11807,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -11636,7 +11844,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11648,7 +11856,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11661,7 +11869,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -11750,7 +11958,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11762,7 +11970,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11775,7 +11983,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -11839,7 +12047,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11851,7 +12059,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11864,7 +12072,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -11944,7 +12152,7 @@ type RewriteActors struct {
 
 func (x *RewriteActors) Reset() {
 	*x = RewriteActors{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11956,7 +12164,7 @@ func (x *RewriteActors) String() string {
 func (*RewriteActors) ProtoMessage() {}
 
 func (x *RewriteActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11969,7 +12177,7 @@ func (x *RewriteActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActors.ProtoReflect.Descriptor instead.
 func (*RewriteActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RewriteActors) GetProcessor() string {
@@ -12016,7 +12224,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12028,7 +12236,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12041,7 +12249,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -12107,7 +12315,7 @@ type IndexLoader struct {
 
 func (x *IndexLoader) Reset() {
 	*x = IndexLoader{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12119,7 +12327,7 @@ func (x *IndexLoader) String() string {
 func (*IndexLoader) ProtoMessage() {}
 
 func (x *IndexLoader) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12132,7 +12340,7 @@ func (x *IndexLoader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
 func (*IndexLoader) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *IndexLoader) GetCommit() string {
@@ -12182,7 +12390,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12194,7 +12402,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12207,7 +12415,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -12235,7 +12443,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12247,7 +12455,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12260,7 +12468,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -12304,7 +12512,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12316,7 +12524,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12329,7 +12537,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -12406,7 +12614,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12418,7 +12626,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12431,7 +12639,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -12465,7 +12673,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12477,7 +12685,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12490,7 +12698,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -12561,7 +12769,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12573,7 +12781,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12586,7 +12794,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -12615,7 +12823,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12627,7 +12835,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12640,7 +12848,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -12696,7 +12904,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12708,7 +12916,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12721,7 +12929,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Changes) GetBase() string {
@@ -12925,7 +13133,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12937,7 +13145,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12950,7 +13158,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -12984,7 +13192,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12996,7 +13204,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13009,7 +13217,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -13033,7 +13241,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13045,7 +13253,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13058,7 +13266,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -13172,7 +13380,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13184,7 +13392,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13197,7 +13405,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -13427,7 +13635,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13439,7 +13647,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13452,7 +13660,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -13522,7 +13730,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13534,7 +13742,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13547,7 +13755,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -13646,7 +13854,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13658,7 +13866,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13671,7 +13879,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -13846,7 +14054,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13858,7 +14066,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13871,7 +14079,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -14032,7 +14240,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14044,7 +14252,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14057,7 +14265,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -14188,7 +14396,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14200,7 +14408,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14213,7 +14421,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -14279,7 +14487,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14291,7 +14499,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14304,7 +14512,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -14352,7 +14560,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14364,7 +14572,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14377,7 +14585,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -14402,7 +14610,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14414,7 +14622,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14427,7 +14635,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -14489,7 +14697,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14501,7 +14709,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14514,7 +14722,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -14586,7 +14794,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14598,7 +14806,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14611,7 +14819,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -14672,7 +14880,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14684,7 +14892,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14697,7 +14905,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -14802,7 +15010,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14814,7 +15022,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14827,7 +15035,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -14868,7 +15076,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14880,7 +15088,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14893,7 +15101,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -14965,7 +15173,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14977,7 +15185,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14990,7 +15198,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -15027,7 +15235,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15039,7 +15247,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15052,7 +15260,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -15095,7 +15303,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15107,7 +15315,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15120,7 +15328,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -15142,7 +15350,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15154,7 +15362,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15167,7 +15375,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -15202,7 +15410,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15214,7 +15422,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15227,7 +15435,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -15260,7 +15468,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15272,7 +15480,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15285,7 +15493,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -15349,7 +15557,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15361,7 +15569,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15374,7 +15582,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -15408,7 +15616,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15420,7 +15628,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15433,7 +15641,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -15454,7 +15662,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15466,7 +15674,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15479,7 +15687,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -15508,7 +15716,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15520,7 +15728,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15533,7 +15741,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -15568,7 +15776,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15580,7 +15788,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15593,7 +15801,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -15623,7 +15831,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15635,7 +15843,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15648,7 +15856,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -15719,7 +15927,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15731,7 +15939,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15744,7 +15952,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -15975,7 +16183,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15987,7 +16195,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16000,7 +16208,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -16029,7 +16237,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16041,7 +16249,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16054,7 +16262,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -16090,7 +16298,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16102,7 +16310,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16115,7 +16323,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -16154,7 +16362,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16166,7 +16374,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16179,7 +16387,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -16227,7 +16435,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16239,7 +16447,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16252,7 +16460,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -16273,7 +16481,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16285,7 +16493,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16298,7 +16506,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -16318,7 +16526,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16330,7 +16538,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16343,7 +16551,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -16362,7 +16570,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16374,7 +16582,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16387,7 +16595,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -16403,7 +16611,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16415,7 +16623,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16428,7 +16636,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Create) GetObject() *Object {
@@ -16474,7 +16682,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16486,7 +16694,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16499,7 +16707,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *By) GetUser() string {
@@ -16585,7 +16793,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16597,7 +16805,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16610,7 +16818,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Function) GetName() string {
@@ -16746,7 +16954,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16758,7 +16966,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16771,7 +16979,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Parameter) GetName() string {
@@ -16835,7 +17043,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16847,7 +17055,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16860,7 +17068,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Update) GetKind() Kind {
@@ -16989,7 +17197,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17001,7 +17209,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17014,7 +17222,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -17065,7 +17273,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17077,7 +17285,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17090,7 +17298,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -17125,7 +17333,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17137,7 +17345,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17150,7 +17358,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -17184,7 +17392,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17196,7 +17404,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17209,7 +17417,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -17278,7 +17486,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17290,7 +17498,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17303,7 +17511,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -17372,7 +17580,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17384,7 +17592,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17397,7 +17605,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -17457,7 +17665,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17469,7 +17677,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17482,7 +17690,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -17533,7 +17741,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17545,7 +17753,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17558,7 +17766,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -17600,7 +17808,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17612,7 +17820,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17625,7 +17833,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -17655,7 +17863,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17667,7 +17875,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17680,7 +17888,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -17726,7 +17934,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17738,7 +17946,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17751,7 +17959,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -17806,7 +18014,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17818,7 +18026,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17831,7 +18039,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -17853,7 +18061,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17865,7 +18073,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17878,7 +18086,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -17912,7 +18120,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17924,7 +18132,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17937,7 +18145,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -17958,7 +18166,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17970,7 +18178,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17983,7 +18191,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -18020,7 +18228,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18032,7 +18240,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18045,7 +18253,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -18080,7 +18288,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18092,7 +18300,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18105,7 +18313,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -18134,7 +18342,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18146,7 +18354,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18159,7 +18367,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -18187,7 +18395,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18199,7 +18407,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18212,7 +18420,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Point) GetX() int32 {
@@ -18244,7 +18452,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18256,7 +18464,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18269,7 +18477,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -18350,7 +18558,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18362,7 +18570,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18375,7 +18583,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Report) GetNode() string {
@@ -18441,7 +18649,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18453,7 +18661,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18466,7 +18674,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -18574,7 +18782,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18586,7 +18794,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18599,7 +18807,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -18648,7 +18856,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18660,7 +18868,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18673,7 +18881,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -18694,7 +18902,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18706,7 +18914,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18719,7 +18927,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -18740,7 +18948,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18752,7 +18960,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18765,7 +18973,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -18785,7 +18993,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18797,7 +19005,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18810,7 +19018,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -18834,7 +19042,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18846,7 +19054,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18859,7 +19067,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Replica) GetNode() string {
@@ -18910,7 +19118,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18922,7 +19130,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18935,7 +19143,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -19002,7 +19210,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19014,7 +19222,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19027,7 +19235,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -19139,7 +19347,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19151,7 +19359,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19164,7 +19372,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Location) GetPath() string {
@@ -19218,7 +19426,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19230,7 +19438,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19243,7 +19451,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -19424,7 +19632,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19436,7 +19644,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19449,7 +19657,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -19469,7 +19677,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19481,7 +19689,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19494,7 +19702,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -19513,13 +19721,14 @@ type Enqueued struct {
 	Dropped        bool                   `protobuf:"varint,5,opt,name=dropped,proto3" json:"dropped,omitempty"`                                      // the call has ended, and its record is gone: a batch's, when all of its calls' are
 	DroppedAnswers []string               `protobuf:"bytes,830,rep,name=dropped_answers,json=droppedAnswers,proto3" json:"dropped_answers,omitempty"` // of a durable call's rerun: up to 16 events whose answers it lacks
 	KeptAnswers    []string               `protobuf:"bytes,831,rep,name=kept_answers,json=keptAnswers,proto3" json:"kept_answers,omitempty"`          // likewise, those whose answers it reuses
+	Copies         []*Deliveries          `protobuf:"bytes,920,rep,name=copies,proto3" json:"copies,omitempty"`                                       // of an answer with a match: the messages that take it to other shards; from Level080 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19531,7 +19740,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19544,7 +19753,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -19596,6 +19805,13 @@ func (x *Enqueued) GetKeptAnswers() []string {
 	return nil
 }
 
+func (x *Enqueued) GetCopies() []*Deliveries {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
 type Changed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Object        *Object                `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
@@ -19608,7 +19824,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19620,7 +19836,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19633,7 +19849,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -19675,7 +19891,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19687,7 +19903,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19700,7 +19916,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -19729,7 +19945,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19741,7 +19957,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19754,7 +19970,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Completed) GetStale() bool {
@@ -19798,7 +20014,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19810,7 +20026,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19823,7 +20039,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -19878,7 +20094,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19890,7 +20106,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19903,7 +20119,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -20006,7 +20222,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20018,7 +20234,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20031,7 +20247,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Start) GetSession() string {
@@ -20343,7 +20559,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20355,7 +20571,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20368,7 +20584,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -20420,7 +20636,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20432,7 +20648,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20445,7 +20661,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Abort) GetSession() string {
@@ -20497,7 +20713,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20509,7 +20725,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20522,7 +20738,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -20578,7 +20794,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20590,7 +20806,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20603,7 +20819,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -20681,7 +20897,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20693,7 +20909,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20706,7 +20922,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -20753,7 +20969,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20765,7 +20981,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20778,7 +20994,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -20818,7 +21034,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20830,7 +21046,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20843,7 +21059,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -20864,7 +21080,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20876,7 +21092,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20889,7 +21105,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -20917,7 +21133,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20929,7 +21145,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20942,7 +21158,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -20972,7 +21188,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20984,7 +21200,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20997,7 +21213,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -21029,7 +21245,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21041,7 +21257,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21054,7 +21270,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *MapInfo) GetName() string {
@@ -21101,7 +21317,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21113,7 +21329,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21126,7 +21342,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *MapRange) GetMap() string {
@@ -21191,7 +21407,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21203,7 +21419,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21216,7 +21432,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -21243,7 +21459,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21255,7 +21471,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21268,7 +21484,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -21288,7 +21504,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21300,7 +21516,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21313,7 +21529,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -21333,7 +21549,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21345,7 +21561,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21358,7 +21574,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -21377,7 +21593,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21389,7 +21605,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21402,7 +21618,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -21415,7 +21631,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21427,7 +21643,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21440,7 +21656,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -21469,7 +21685,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21481,7 +21697,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21494,7 +21710,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -21552,7 +21768,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21564,7 +21780,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21577,7 +21793,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *AppSocket) GetName() string {
@@ -21611,7 +21827,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21623,7 +21839,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21636,7 +21852,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -21680,7 +21896,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21692,7 +21908,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21705,7 +21921,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -21754,7 +21970,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21766,7 +21982,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21779,7 +21995,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -21856,7 +22072,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21868,7 +22084,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21881,7 +22097,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -21910,7 +22126,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21922,7 +22138,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21935,7 +22151,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -21955,7 +22171,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21967,7 +22183,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21980,7 +22196,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -22003,7 +22219,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22015,7 +22231,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22028,7 +22244,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -22071,7 +22287,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22083,7 +22299,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22096,7 +22312,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -22644,7 +22860,23 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x0eAnswerReceived\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\fR\x05topic\x12\x1a\n" +
-	"\bposition\x18\x03 \x01(\x04R\bposition:\f\x8a\xb5\x18\b\b\"\x10\x01\x18\x00 \x01\"C\n" +
+	"\bposition\x18\x03 \x01(\x04R\bposition:\f\x8a\xb5\x18\b\b\"\x10\x01\x18\x00 \x01\"^\n" +
+	"\rBackfillShard\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12'\n" +
+	"\x04copy\x18\x02 \x01(\v2\x13.flow.v1.DeliveriesR\x04copy:\f\x8a\xb5\x18\b\b#\x10\x01\x18\x00 \x01\"\xed\x01\n" +
+	"\tLendSlots\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\rR\x04from\x12\x14\n" +
+	"\x05wants\x18\x03 \x01(\bR\x05wants\x12\x1d\n" +
+	"\n" +
+	"lent_slots\x18\x04 \x01(\rR\tlentSlots\x12\x1d\n" +
+	"\n" +
+	"lent_calls\x18\x05 \x01(\rR\tlentCalls\x12%\n" +
+	"\x0ereturned_slots\x18\x06 \x01(\rR\rreturnedSlots\x12%\n" +
+	"\x0ereturned_calls\x18\a \x01(\rR\rreturnedCalls:\f\x8a\xb5\x18\b\b$\x10\x01\x18\x00 \x01\"S\n" +
+	"\vCopySources\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
+	"\asources\x18\x02 \x01(\fR\asources:\f\x8a\xb5\x18\b\b*\x10\x01\x18\x00 \x01\"C\n" +
 	"\vUndelivered\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x12\n" +
 	"\x04note\x18\x02 \x01(\tR\x04note:\f\x8a\xb5\x18\b\bE\x10\x01\x18\x00 \x00\"\xca\x01\n" +
@@ -22796,7 +23028,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06length\x18\x02 \x01(\x03R\x06length\x12\x14\n" +
 	"\x05ahead\x18\x03 \x01(\x03R\x05ahead:\f\x8a\xb5\x18\b\b:\x10\x01\x18\x00 \x01\"+\n" +
 	"\vSetDiskHold\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xa3\a\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on:\f\x8a\xb5\x18\b\bT\x10\x01\x18\x00 \x01\"\xbe\a\n" +
 	"\x12ConfigureProcessor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -22829,7 +23061,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"call_limit\x18\xf4\x03 \x01(\x05R\tcallLimit\x120\n" +
 	"\arouting\x18\x88\x04 \x01(\v2\x15.flow.v1.QueueRoutingR\arouting\x12@\n" +
 	"\x0fmissing_methods\x18\xd2\x06 \x03(\v2\x16.flow.v1.MissingMethodR\x0emissingMethods\x12\x17\n" +
-	"\x06shards\x18\x8e\a \x01(\rR\x06shards\x12/\n" +
+	"\x06shards\x18\x8e\a \x01(\rR\x06shards\x12\x19\n" +
+	"\alenders\x18\x8f\a \x03(\rR\alenders\x12/\n" +
 	"\aperiods\x18\xa3\a \x03(\v2\x14.flow.v1.ValuePeriodR\aperiods:\f\x8a\xb5\x18\b\b\t\x10\x01\x18\x00 \x01\"E\n" +
 	"\rMissingMethod\x12\x1a\n" +
 	"\bfunction\x18\x01 \x01(\tR\bfunction\x12\x18\n" +
@@ -23866,7 +24099,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\aReplies\x12(\n" +
 	"\areplies\x18\x01 \x03(\v2\x0e.flow.v1.ReplyR\areplies\" \n" +
 	"\bChunkPut\x12\x14\n" +
-	"\x05whole\x18\x01 \x01(\bR\x05whole\"\xe8\x01\n" +
+	"\x05whole\x18\x01 \x01(\bR\x05whole\"\x96\x02\n" +
 	"\bEnqueued\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12(\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x12.flow.v1.CallStateR\x05state\x12\x1c\n" +
@@ -23874,7 +24107,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tpublished\x18\x04 \x01(\fR\tpublished\x12\x18\n" +
 	"\adropped\x18\x05 \x01(\bR\adropped\x12(\n" +
 	"\x0fdropped_answers\x18\xbe\x06 \x03(\tR\x0edroppedAnswers\x12\"\n" +
-	"\fkept_answers\x18\xbf\x06 \x03(\tR\vkeptAnswers\"\xac\x01\n" +
+	"\fkept_answers\x18\xbf\x06 \x03(\tR\vkeptAnswers\x12,\n" +
+	"\x06copies\x18\x98\a \x03(\v2\x13.flow.v1.DeliveriesR\x06copies\"\xac\x01\n" +
 	"\aChanged\x12'\n" +
 	"\x06object\x18\x01 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x123\n" +
@@ -24232,7 +24466,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 235)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 238)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -24289,226 +24523,229 @@ var file_messages_commands_proto_goTypes = []any{
 	(*CopyAnswer)(nil),          // 52: flow.v1.CopyAnswer
 	(*ProbeAnswers)(nil),        // 53: flow.v1.ProbeAnswers
 	(*AnswerReceived)(nil),      // 54: flow.v1.AnswerReceived
-	(*Undelivered)(nil),         // 55: flow.v1.Undelivered
-	(*BeginStep)(nil),           // 56: flow.v1.BeginStep
-	(*EndedStep)(nil),           // 57: flow.v1.EndedStep
-	(*ChildMetrics)(nil),        // 58: flow.v1.ChildMetrics
-	(*DiscardedAnswer)(nil),     // 59: flow.v1.DiscardedAnswer
-	(*Throttle)(nil),            // 60: flow.v1.Throttle
-	(*PutChunk)(nil),            // 61: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 62: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 63: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 64: flow.v1.Grant
-	(*Revoke)(nil),              // 65: flow.v1.Revoke
-	(*EndSession)(nil),          // 66: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 67: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 68: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 69: flow.v1.ForgetNode
-	(*Complete)(nil),            // 70: flow.v1.Complete
-	(*Snooze)(nil),              // 71: flow.v1.Snooze
-	(*CompleteBatch)(nil),       // 72: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 73: flow.v1.Cancel
-	(*BlockParent)(nil),         // 74: flow.v1.BlockParent
-	(*Tick)(nil),                // 75: flow.v1.Tick
-	(*ClockGap)(nil),            // 76: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 77: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 78: flow.v1.ConfigureProcessor
-	(*MissingMethod)(nil),       // 79: flow.v1.MissingMethod
-	(*QueueRouting)(nil),        // 80: flow.v1.QueueRouting
-	(*QueueRoute)(nil),          // 81: flow.v1.QueueRoute
-	(*CanaryRoute)(nil),         // 82: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 83: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 84: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 85: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 86: flow.v1.ConfigureSocket
-	(*Route)(nil),               // 87: flow.v1.Route
-	(*ConfigureClass)(nil),      // 88: flow.v1.ConfigureClass
-	(*MoveActors)(nil),          // 89: flow.v1.MoveActors
-	(*MovedActor)(nil),          // 90: flow.v1.MovedActor
-	(*WantActor)(nil),           // 91: flow.v1.WantActor
-	(*FinishMove)(nil),          // 92: flow.v1.FinishMove
-	(*Schedule)(nil),            // 93: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 94: flow.v1.ScheduleState
-	(*TickPeriod)(nil),          // 95: flow.v1.TickPeriod
-	(*Leap)(nil),                // 96: flow.v1.Leap
-	(*FireSchedule)(nil),        // 97: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 98: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 99: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 100: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 101: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 102: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 103: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 104: flow.v1.Backfill
-	(*Ticked)(nil),              // 105: flow.v1.Ticked
-	(*Retention)(nil),           // 106: flow.v1.Retention
-	(*PlugTo)(nil),              // 107: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 108: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 109: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 110: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 111: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 112: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 113: flow.v1.Ingest
-	(*IngestItem)(nil),          // 114: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 115: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 116: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 117: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 118: flow.v1.Deliver
-	(*Parcel)(nil),              // 119: flow.v1.Parcel
-	(*Delivered)(nil),           // 120: flow.v1.Delivered
-	(*KeyRules)(nil),            // 121: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 122: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 123: flow.v1.SetState
-	(*RewriteActors)(nil),       // 124: flow.v1.RewriteActors
-	(*DeclaredIndex)(nil),       // 125: flow.v1.DeclaredIndex
-	(*IndexLoader)(nil),         // 126: flow.v1.IndexLoader
-	(*ConfigureIndexes)(nil),    // 127: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 128: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 129: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 130: flow.v1.ConfigureLimits
-	(*OverrideLimit)(nil),       // 131: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 132: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 133: flow.v1.RemoveClass
-	(*Changes)(nil),             // 134: flow.v1.Changes
-	(*AskReply)(nil),            // 135: flow.v1.AskReply
-	(*JournalRef)(nil),          // 136: flow.v1.JournalRef
-	(*Reminder)(nil),            // 137: flow.v1.Reminder
-	(*Request)(nil),             // 138: flow.v1.Request
-	(*SendCall)(nil),            // 139: flow.v1.SendCall
-	(*AppendItems)(nil),         // 140: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 141: flow.v1.TurnInput
-	(*Turn)(nil),                // 142: flow.v1.Turn
-	(*TurnStart)(nil),           // 143: flow.v1.TurnStart
-	(*StepStart)(nil),           // 144: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 145: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 146: flow.v1.Orphan
-	(*RerunCall)(nil),           // 147: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 148: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 149: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 150: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 151: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 152: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 153: flow.v1.RetryNow
-	(*Resolution)(nil),          // 154: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 155: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 156: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 157: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 158: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 159: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 160: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 161: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 162: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 163: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 164: flow.v1.Found
-	(*NodeInfo)(nil),            // 165: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 166: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 167: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 168: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 169: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 170: flow.v1.EndRepair
-	(*SetForming)(nil),          // 171: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 172: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 173: flow.v1.Rebalance
-	(*Create)(nil),              // 174: flow.v1.Create
-	(*By)(nil),                  // 175: flow.v1.By
-	(*Function)(nil),            // 176: flow.v1.Function
-	(*Parameter)(nil),           // 177: flow.v1.Parameter
-	(*Update)(nil),              // 178: flow.v1.Update
-	(*Delete)(nil),              // 179: flow.v1.Delete
-	(*StoreCommit)(nil),         // 180: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 181: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 182: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 183: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 184: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 185: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 186: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 187: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 188: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 189: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 190: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 191: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 192: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 193: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 194: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 195: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 196: flow.v1.SocketPlace
-	(*Point)(nil),               // 197: flow.v1.Point
-	(*ModelChange)(nil),         // 198: flow.v1.ModelChange
-	(*Report)(nil),              // 199: flow.v1.Report
-	(*DeploymentReport)(nil),    // 200: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 201: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 202: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 203: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 204: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 205: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 206: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 207: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 208: flow.v1.ErrorInfo
-	(*Location)(nil),            // 209: flow.v1.Location
-	(*Reply)(nil),               // 210: flow.v1.Reply
-	(*Replies)(nil),             // 211: flow.v1.Replies
-	(*ChunkPut)(nil),            // 212: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 213: flow.v1.Enqueued
-	(*Changed)(nil),             // 214: flow.v1.Changed
-	(*Deliveries)(nil),          // 215: flow.v1.Deliveries
-	(*Completed)(nil),           // 216: flow.v1.Completed
-	(*CallReply)(nil),           // 217: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 218: flow.v1.DeadLetter
-	(*Start)(nil),               // 219: flow.v1.Start
-	(*Spacing)(nil),             // 220: flow.v1.Spacing
-	(*Abort)(nil),               // 221: flow.v1.Abort
-	(*ImportActors)(nil),        // 222: flow.v1.ImportActors
-	(*ActorData)(nil),           // 223: flow.v1.ActorData
-	(*DueReminder)(nil),         // 224: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 225: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 226: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 227: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 228: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 229: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 230: flow.v1.MapInfo
-	(*MapRange)(nil),            // 231: flow.v1.MapRange
-	(*MapPage)(nil),             // 232: flow.v1.MapPage
-	(*Notified)(nil),            // 233: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 234: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 235: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 236: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 237: flow.v1.Ended
-	(*Manifest)(nil),            // 238: flow.v1.Manifest
-	(*AppSocket)(nil),           // 239: flow.v1.AppSocket
-	(*Progress)(nil),            // 240: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 241: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 242: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 243: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 244: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 245: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 246: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 247: flow.v1.LeaseBlobs
-	nil,                         // 248: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 249: flow.v1.FunctionKind
-	(*Code)(nil),                // 250: flow.v1.Code
-	(*ExternalCode)(nil),        // 251: flow.v1.ExternalCode
-	(*Object)(nil),              // 252: flow.v1.Object
-	(*Setting)(nil),             // 253: flow.v1.Setting
-	(*Webhook)(nil),             // 254: flow.v1.Webhook
-	(ArgumentKind)(0),           // 255: flow.v1.ArgumentKind
-	(Kind)(0),                   // 256: flow.v1.Kind
-	(*StoredCommit)(nil),        // 257: flow.v1.StoredCommit
-	(*Socket)(nil),              // 258: flow.v1.Socket
-	(*BuildProblem)(nil),        // 259: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 260: flow.v1.BackupStatus
+	(*BackfillShard)(nil),       // 55: flow.v1.BackfillShard
+	(*LendSlots)(nil),           // 56: flow.v1.LendSlots
+	(*CopySources)(nil),         // 57: flow.v1.CopySources
+	(*Undelivered)(nil),         // 58: flow.v1.Undelivered
+	(*BeginStep)(nil),           // 59: flow.v1.BeginStep
+	(*EndedStep)(nil),           // 60: flow.v1.EndedStep
+	(*ChildMetrics)(nil),        // 61: flow.v1.ChildMetrics
+	(*DiscardedAnswer)(nil),     // 62: flow.v1.DiscardedAnswer
+	(*Throttle)(nil),            // 63: flow.v1.Throttle
+	(*PutChunk)(nil),            // 64: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),        // 65: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),         // 66: flow.v1.EnqueueLane
+	(*Grant)(nil),               // 67: flow.v1.Grant
+	(*Revoke)(nil),              // 68: flow.v1.Revoke
+	(*EndSession)(nil),          // 69: flow.v1.EndSession
+	(*ExpireSlots)(nil),         // 70: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),         // 71: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),          // 72: flow.v1.ForgetNode
+	(*Complete)(nil),            // 73: flow.v1.Complete
+	(*Snooze)(nil),              // 74: flow.v1.Snooze
+	(*CompleteBatch)(nil),       // 75: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 76: flow.v1.Cancel
+	(*BlockParent)(nil),         // 77: flow.v1.BlockParent
+	(*Tick)(nil),                // 78: flow.v1.Tick
+	(*ClockGap)(nil),            // 79: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 80: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 81: flow.v1.ConfigureProcessor
+	(*MissingMethod)(nil),       // 82: flow.v1.MissingMethod
+	(*QueueRouting)(nil),        // 83: flow.v1.QueueRouting
+	(*QueueRoute)(nil),          // 84: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),         // 85: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 86: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 87: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 88: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 89: flow.v1.ConfigureSocket
+	(*Route)(nil),               // 90: flow.v1.Route
+	(*ConfigureClass)(nil),      // 91: flow.v1.ConfigureClass
+	(*MoveActors)(nil),          // 92: flow.v1.MoveActors
+	(*MovedActor)(nil),          // 93: flow.v1.MovedActor
+	(*WantActor)(nil),           // 94: flow.v1.WantActor
+	(*FinishMove)(nil),          // 95: flow.v1.FinishMove
+	(*Schedule)(nil),            // 96: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 97: flow.v1.ScheduleState
+	(*TickPeriod)(nil),          // 98: flow.v1.TickPeriod
+	(*Leap)(nil),                // 99: flow.v1.Leap
+	(*FireSchedule)(nil),        // 100: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 101: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 102: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 103: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 104: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 105: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 106: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 107: flow.v1.Backfill
+	(*Ticked)(nil),              // 108: flow.v1.Ticked
+	(*Retention)(nil),           // 109: flow.v1.Retention
+	(*PlugTo)(nil),              // 110: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 111: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 112: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 113: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 114: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 115: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 116: flow.v1.Ingest
+	(*IngestItem)(nil),          // 117: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 118: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 119: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 120: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 121: flow.v1.Deliver
+	(*Parcel)(nil),              // 122: flow.v1.Parcel
+	(*Delivered)(nil),           // 123: flow.v1.Delivered
+	(*KeyRules)(nil),            // 124: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 125: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 126: flow.v1.SetState
+	(*RewriteActors)(nil),       // 127: flow.v1.RewriteActors
+	(*DeclaredIndex)(nil),       // 128: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),         // 129: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),    // 130: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 131: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),       // 132: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 133: flow.v1.ConfigureLimits
+	(*OverrideLimit)(nil),       // 134: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 135: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 136: flow.v1.RemoveClass
+	(*Changes)(nil),             // 137: flow.v1.Changes
+	(*AskReply)(nil),            // 138: flow.v1.AskReply
+	(*JournalRef)(nil),          // 139: flow.v1.JournalRef
+	(*Reminder)(nil),            // 140: flow.v1.Reminder
+	(*Request)(nil),             // 141: flow.v1.Request
+	(*SendCall)(nil),            // 142: flow.v1.SendCall
+	(*AppendItems)(nil),         // 143: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 144: flow.v1.TurnInput
+	(*Turn)(nil),                // 145: flow.v1.Turn
+	(*TurnStart)(nil),           // 146: flow.v1.TurnStart
+	(*StepStart)(nil),           // 147: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 148: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 149: flow.v1.Orphan
+	(*RerunCall)(nil),           // 150: flow.v1.RerunCall
+	(*RewindCall)(nil),          // 151: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 152: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 153: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 154: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 155: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 156: flow.v1.RetryNow
+	(*Resolution)(nil),          // 157: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 158: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 159: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 160: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 161: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 162: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 163: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 164: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 165: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 166: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 167: flow.v1.Found
+	(*NodeInfo)(nil),            // 168: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 169: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 170: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 171: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 172: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 173: flow.v1.EndRepair
+	(*SetForming)(nil),          // 174: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 175: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 176: flow.v1.Rebalance
+	(*Create)(nil),              // 177: flow.v1.Create
+	(*By)(nil),                  // 178: flow.v1.By
+	(*Function)(nil),            // 179: flow.v1.Function
+	(*Parameter)(nil),           // 180: flow.v1.Parameter
+	(*Update)(nil),              // 181: flow.v1.Update
+	(*Delete)(nil),              // 182: flow.v1.Delete
+	(*StoreCommit)(nil),         // 183: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 184: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 185: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 186: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 187: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),         // 188: flow.v1.ValuePeriod
+	(*ValueChange)(nil),         // 189: flow.v1.ValueChange
+	(*StagedSettings)(nil),      // 190: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 191: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 192: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 193: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 194: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 195: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 196: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 197: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 198: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 199: flow.v1.SocketPlace
+	(*Point)(nil),               // 200: flow.v1.Point
+	(*ModelChange)(nil),         // 201: flow.v1.ModelChange
+	(*Report)(nil),              // 202: flow.v1.Report
+	(*DeploymentReport)(nil),    // 203: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 204: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 205: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),   // 206: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),        // 207: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 208: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 209: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 210: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 211: flow.v1.ErrorInfo
+	(*Location)(nil),            // 212: flow.v1.Location
+	(*Reply)(nil),               // 213: flow.v1.Reply
+	(*Replies)(nil),             // 214: flow.v1.Replies
+	(*ChunkPut)(nil),            // 215: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 216: flow.v1.Enqueued
+	(*Changed)(nil),             // 217: flow.v1.Changed
+	(*Deliveries)(nil),          // 218: flow.v1.Deliveries
+	(*Completed)(nil),           // 219: flow.v1.Completed
+	(*CallReply)(nil),           // 220: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 221: flow.v1.DeadLetter
+	(*Start)(nil),               // 222: flow.v1.Start
+	(*Spacing)(nil),             // 223: flow.v1.Spacing
+	(*Abort)(nil),               // 224: flow.v1.Abort
+	(*ImportActors)(nil),        // 225: flow.v1.ImportActors
+	(*ActorData)(nil),           // 226: flow.v1.ActorData
+	(*DueReminder)(nil),         // 227: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 228: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 229: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 230: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 231: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 232: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 233: flow.v1.MapInfo
+	(*MapRange)(nil),            // 234: flow.v1.MapRange
+	(*MapPage)(nil),             // 235: flow.v1.MapPage
+	(*Notified)(nil),            // 236: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 237: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 238: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 239: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 240: flow.v1.Ended
+	(*Manifest)(nil),            // 241: flow.v1.Manifest
+	(*AppSocket)(nil),           // 242: flow.v1.AppSocket
+	(*Progress)(nil),            // 243: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 244: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 245: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 246: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 247: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 248: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 249: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 250: flow.v1.LeaseBlobs
+	nil,                         // 251: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 252: flow.v1.FunctionKind
+	(*Code)(nil),                // 253: flow.v1.Code
+	(*ExternalCode)(nil),        // 254: flow.v1.ExternalCode
+	(*Object)(nil),              // 255: flow.v1.Object
+	(*Setting)(nil),             // 256: flow.v1.Setting
+	(*Webhook)(nil),             // 257: flow.v1.Webhook
+	(ArgumentKind)(0),           // 258: flow.v1.ArgumentKind
+	(Kind)(0),                   // 259: flow.v1.Kind
+	(*StoredCommit)(nil),        // 260: flow.v1.StoredCommit
+	(*Socket)(nil),              // 261: flow.v1.Socket
+	(*BuildProblem)(nil),        // 262: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 263: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	21,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	249, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	252, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	25,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	20,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
 	0,   // 8: flow.v1.Call.state:type_name -> flow.v1.CallState
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
 	19,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
-	240, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	243, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	16,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
 	16,  // 13: flow.v1.Call.error:type_name -> flow.v1.Failure
 	14,  // 14: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
@@ -24528,7 +24765,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 28: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
 	0,   // 29: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
 	30,  // 30: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
-	106, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	109, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	33,  // 32: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	14,  // 33: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	20,  // 34: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
@@ -24550,223 +24787,225 @@ var file_messages_commands_proto_depIdxs = []int32{
 	21,  // 50: flow.v1.Ask.step:type_name -> flow.v1.Step
 	49,  // 51: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
 	28,  // 52: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
-	106, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	141, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	109, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
+	144, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
 	28,  // 55: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	28,  // 56: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	21,  // 57: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	250, // 58: flow.v1.BeginStep.code:type_name -> flow.v1.Code
-	21,  // 59: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 60: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	16,  // 61: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	45,  // 62: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	58,  // 63: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
-	14,  // 64: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	25,  // 65: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	20,  // 66: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	119, // 67: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	5,   // 68: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	68,  // 69: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	6,   // 70: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	16,  // 71: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	15,  // 72: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	134, // 73: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	71,  // 74: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	240, // 75: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	70,  // 76: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	250, // 77: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	82,  // 78: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	80,  // 79: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	79,  // 80: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	185, // 81: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
-	81,  // 82: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	81,  // 83: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	250, // 84: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	107, // 85: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	108, // 86: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	177, // 87: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	106, // 88: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	93,  // 89: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	249, // 90: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	121, // 91: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	87,  // 92: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
-	87,  // 93: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
-	90,  // 94: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
-	90,  // 95: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
-	90,  // 96: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	223, // 97: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
-	93,  // 98: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	96,  // 99: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	95,  // 100: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 101: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	99,  // 102: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	95,  // 103: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 104: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	98,  // 105: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	102, // 106: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	99,  // 107: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	98,  // 108: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	208, // 109: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	111, // 110: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	114, // 111: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	28,  // 112: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	62,  // 113: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	36,  // 114: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	114, // 115: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	119, // 116: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	126, // 117: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	125, // 118: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	175, // 119: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	129, // 120: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	175, // 121: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	138, // 122: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	137, // 123: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	228, // 124: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	26,  // 125: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 126: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	136, // 127: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	136, // 128: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	136, // 129: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	135, // 130: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	59,  // 131: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	136, // 132: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 133: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 134: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 135: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	25,  // 136: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 137: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	28,  // 138: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	21,  // 139: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	250, // 140: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	8,   // 141: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 142: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 143: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	141, // 144: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	138, // 145: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	59,  // 146: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	136, // 147: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	26,  // 148: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	142, // 149: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	142, // 150: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	144, // 151: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	249, // 152: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	145, // 153: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	20,  // 154: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	28,  // 155: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	151, // 156: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 157: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	149, // 158: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	159, // 159: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	175, // 160: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	165, // 161: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	248, // 162: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	251, // 163: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	251, // 164: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	165, // 165: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	252, // 166: flow.v1.Create.object:type_name -> flow.v1.Object
-	176, // 167: flow.v1.Create.functions:type_name -> flow.v1.Function
-	239, // 168: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	175, // 169: flow.v1.Create.by:type_name -> flow.v1.By
-	177, // 170: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	249, // 171: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	253, // 172: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	254, // 173: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	255, // 174: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	256, // 175: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	252, // 176: flow.v1.Update.object:type_name -> flow.v1.Object
-	176, // 177: flow.v1.Update.functions:type_name -> flow.v1.Function
-	239, // 178: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	175, // 179: flow.v1.Update.by:type_name -> flow.v1.By
-	187, // 180: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	256, // 181: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	175, // 182: flow.v1.Delete.by:type_name -> flow.v1.By
-	257, // 183: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	175, // 184: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	175, // 185: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	175, // 186: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	256, // 187: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	227, // 188: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	175, // 189: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	208, // 190: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	185, // 191: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	176, // 192: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	186, // 193: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	258, // 194: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	258, // 195: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	187, // 196: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	175, // 197: flow.v1.Rollback.by:type_name -> flow.v1.By
-	175, // 198: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	193, // 199: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	198, // 200: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	175, // 201: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	196, // 202: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	197, // 203: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	174, // 204: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	178, // 205: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	179, // 206: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	200, // 207: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	252, // 208: flow.v1.Report.workers:type_name -> flow.v1.Object
-	238, // 209: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	259, // 210: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	238, // 211: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	206, // 212: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	260, // 213: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	206, // 214: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 215: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	209, // 216: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 217: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	208, // 218: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	213, // 219: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	214, // 220: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	216, // 221: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	217, // 222: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	211, // 223: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	212, // 224: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	226, // 225: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	105, // 226: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	243, // 227: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	210, // 228: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 229: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	252, // 230: flow.v1.Changed.object:type_name -> flow.v1.Object
-	215, // 231: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	252, // 232: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 233: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 234: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	149, // 235: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	152, // 236: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 237: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 238: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 239: flow.v1.Start.again:type_name -> flow.v1.Again
-	250, // 240: flow.v1.Start.code:type_name -> flow.v1.Code
-	249, // 241: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	143, // 242: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	230, // 243: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	20,  // 244: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	220, // 245: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	186, // 246: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	223, // 247: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	224, // 248: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	228, // 249: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 250: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	225, // 251: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	229, // 252: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	229, // 253: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	94,  // 254: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 255: flow.v1.Ended.call:type_name -> flow.v1.Call
-	176, // 256: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	239, // 257: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	238, // 258: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	258, // 259: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	241, // 260: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	241, // 261: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	242, // 262: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	242, // 263: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	242, // 264: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	265, // [265:265] is the sub-list for method output_type
-	265, // [265:265] is the sub-list for method input_type
-	265, // [265:265] is the sub-list for extension type_name
-	265, // [265:265] is the sub-list for extension extendee
-	0,   // [0:265] is the sub-list for field type_name
+	218, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	28,  // 57: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	21,  // 58: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	253, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	21,  // 60: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 61: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	16,  // 62: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	45,  // 63: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	61,  // 64: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
+	14,  // 65: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	25,  // 66: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	20,  // 67: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
+	122, // 68: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 69: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	71,  // 70: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 71: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	16,  // 72: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	15,  // 73: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	137, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	74,  // 75: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
+	243, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	73,  // 77: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	253, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	85,  // 79: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	83,  // 80: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	82,  // 81: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
+	188, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	84,  // 83: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	84,  // 84: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	253, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	110, // 86: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	111, // 87: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	180, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	109, // 89: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	96,  // 90: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	252, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	124, // 92: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	90,  // 93: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
+	90,  // 94: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
+	93,  // 95: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
+	93,  // 96: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
+	93,  // 97: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
+	226, // 98: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	96,  // 99: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	99,  // 100: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	98,  // 101: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 102: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	102, // 103: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	98,  // 104: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 105: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	101, // 106: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	105, // 107: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	102, // 108: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	101, // 109: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	211, // 110: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	114, // 111: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	117, // 112: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	28,  // 113: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	65,  // 114: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	36,  // 115: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	117, // 116: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	122, // 117: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	129, // 118: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	128, // 119: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	178, // 120: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	132, // 121: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	178, // 122: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	141, // 123: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	140, // 124: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	231, // 125: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	26,  // 126: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 127: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	139, // 128: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	139, // 129: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	139, // 130: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	138, // 131: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	62,  // 132: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	139, // 133: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 134: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 135: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 136: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	25,  // 137: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 138: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	28,  // 139: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	21,  // 140: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	253, // 141: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	8,   // 142: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 143: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 144: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	144, // 145: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	141, // 146: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	62,  // 147: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	139, // 148: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	26,  // 149: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	145, // 150: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	145, // 151: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	147, // 152: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	252, // 153: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	148, // 154: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	20,  // 155: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	28,  // 156: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	154, // 157: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 158: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	152, // 159: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	162, // 160: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	178, // 161: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	168, // 162: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	251, // 163: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	254, // 164: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	254, // 165: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	168, // 166: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	255, // 167: flow.v1.Create.object:type_name -> flow.v1.Object
+	179, // 168: flow.v1.Create.functions:type_name -> flow.v1.Function
+	242, // 169: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	178, // 170: flow.v1.Create.by:type_name -> flow.v1.By
+	180, // 171: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	252, // 172: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	256, // 173: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	257, // 174: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	258, // 175: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	259, // 176: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	255, // 177: flow.v1.Update.object:type_name -> flow.v1.Object
+	179, // 178: flow.v1.Update.functions:type_name -> flow.v1.Function
+	242, // 179: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	178, // 180: flow.v1.Update.by:type_name -> flow.v1.By
+	190, // 181: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	259, // 182: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	178, // 183: flow.v1.Delete.by:type_name -> flow.v1.By
+	260, // 184: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	178, // 185: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	178, // 186: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	178, // 187: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	259, // 188: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	230, // 189: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	178, // 190: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	211, // 191: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	188, // 192: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	179, // 193: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	189, // 194: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	261, // 195: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	261, // 196: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	190, // 197: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	178, // 198: flow.v1.Rollback.by:type_name -> flow.v1.By
+	178, // 199: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	196, // 200: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	201, // 201: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	178, // 202: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	199, // 203: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	200, // 204: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	177, // 205: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	181, // 206: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	182, // 207: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	203, // 208: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	255, // 209: flow.v1.Report.workers:type_name -> flow.v1.Object
+	241, // 210: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	262, // 211: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	241, // 212: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	209, // 213: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	263, // 214: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	209, // 215: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 216: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	212, // 217: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 218: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	211, // 219: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	216, // 220: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	217, // 221: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	219, // 222: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	220, // 223: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	214, // 224: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	215, // 225: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	229, // 226: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	108, // 227: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	246, // 228: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	213, // 229: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 230: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	218, // 231: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	255, // 232: flow.v1.Changed.object:type_name -> flow.v1.Object
+	218, // 233: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	255, // 234: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 235: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 236: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	152, // 237: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	155, // 238: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 239: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 240: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 241: flow.v1.Start.again:type_name -> flow.v1.Again
+	253, // 242: flow.v1.Start.code:type_name -> flow.v1.Code
+	252, // 243: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	146, // 244: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	233, // 245: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	20,  // 246: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	223, // 247: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	189, // 248: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	226, // 249: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	227, // 250: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	231, // 251: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 252: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	228, // 253: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	232, // 254: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	232, // 255: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	97,  // 256: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 257: flow.v1.Ended.call:type_name -> flow.v1.Call
+	179, // 258: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	242, // 259: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	241, // 260: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	261, // 261: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	244, // 262: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	244, // 263: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	245, // 264: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	245, // 265: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	245, // 266: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	267, // [267:267] is the sub-list for method output_type
+	267, // [267:267] is the sub-list for method input_type
+	267, // [267:267] is the sub-list for extension type_name
+	267, // [267:267] is the sub-list for extension extendee
+	0,   // [0:267] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -24778,26 +25017,26 @@ func file_messages_commands_proto_init() {
 	file_messages_options_proto_init()
 	file_messages_commands_proto_msgTypes[11].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[32].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[44].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[56].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[72].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[86].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[47].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[59].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[75].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[107].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[108].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[109].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[117].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[110].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[111].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[112].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[120].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[124].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[184].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[123].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[127].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[187].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[196].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[199].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -24815,7 +25054,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   235,
+			NumMessages:   238,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

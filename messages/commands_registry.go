@@ -40,11 +40,14 @@ const (
 	CommandCopyAnswer          CommandType = 32
 	CommandProbeAnswers        CommandType = 33
 	CommandAnswerReceived      CommandType = 34
+	CommandBackfillShard       CommandType = 35
+	CommandLendSlots           CommandType = 36
 	CommandConfigureClass      CommandType = 37
 	CommandMoveActors          CommandType = 38
 	CommandBlockParent         CommandType = 39
 	CommandSteer               CommandType = 40
 	CommandAnswer              CommandType = 41
+	CommandCopySources         CommandType = 42
 	CommandMoveSink            CommandType = 45
 	CommandRemoveSink          CommandType = 46
 	CommandConfigureKey        CommandType = 50
@@ -164,11 +167,14 @@ var commands = [...]description{
 	CommandCopyAnswer:          {make: func() proto.Message { return new(CopyAnswer) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandProbeAnswers:        {make: func() proto.Message { return new(ProbeAnswers) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandAnswerReceived:      {make: func() proto.Message { return new(AnswerReceived) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandBackfillShard:       {make: func() proto.Message { return new(BackfillShard) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandLendSlots:           {make: func() proto.Message { return new(LendSlots) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandConfigureClass:      {make: func() proto.Message { return new(ConfigureClass) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandMoveActors:          {make: func() proto.Message { return new(MoveActors) }, group: CommandGroup_PARTITION, brings: false, repeatable: false},
 	CommandBlockParent:         {make: func() proto.Message { return new(BlockParent) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSteer:               {make: func() proto.Message { return new(Steer) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandAnswer:              {make: func() proto.Message { return new(Answer) }, group: CommandGroup_PARTITION, brings: true, repeatable: false},
+	CommandCopySources:         {make: func() proto.Message { return new(CopySources) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandMoveSink:            {make: func() proto.Message { return new(MoveSink) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRemoveSink:          {make: func() proto.Message { return new(RemoveSink) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandConfigureKey:        {make: func() proto.Message { return new(ConfigureKey) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -324,6 +330,10 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandProbeAnswers, true
 	case *AnswerReceived:
 		return CommandAnswerReceived, true
+	case *BackfillShard:
+		return CommandBackfillShard, true
+	case *LendSlots:
+		return CommandLendSlots, true
 	case *ConfigureClass:
 		return CommandConfigureClass, true
 	case *MoveActors:
@@ -334,6 +344,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandSteer, true
 	case *Answer:
 		return CommandAnswer, true
+	case *CopySources:
+		return CommandCopySources, true
 	case *MoveSink:
 		return CommandMoveSink, true
 	case *RemoveSink:

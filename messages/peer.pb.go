@@ -466,6 +466,7 @@ type QueryRequest struct {
 	//	*QueryRequest_Lease
 	//	*QueryRequest_Canary
 	//	*QueryRequest_FormerOwner
+	//	*QueryRequest_AppliedFrom
 	//	*QueryRequest_Move
 	//	*QueryRequest_Answers
 	//	*QueryRequest_Demand
@@ -944,6 +945,15 @@ func (x *QueryRequest) GetFormerOwner() *FormerOwnerQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetAppliedFrom() *AppliedQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_AppliedFrom); ok {
+			return x.AppliedFrom
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetMove() *MoveQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Move); ok {
@@ -1197,6 +1207,10 @@ type QueryRequest_FormerOwner struct {
 	FormerOwner *FormerOwnerQuery `protobuf:"bytes,910,opt,name=former_owner,json=formerOwner,proto3,oneof"` // from Level070 on
 }
 
+type QueryRequest_AppliedFrom struct {
+	AppliedFrom *AppliedQuery `protobuf:"bytes,921,opt,name=applied_from,json=appliedFrom,proto3,oneof"` // from Level080 on
+}
+
 type QueryRequest_Move struct {
 	Move *MoveQuery `protobuf:"bytes,915,opt,name=move,proto3,oneof"` // from Level070 on
 }
@@ -1300,6 +1314,8 @@ func (*QueryRequest_Lease) isQueryRequest_Query() {}
 func (*QueryRequest_Canary) isQueryRequest_Query() {}
 
 func (*QueryRequest_FormerOwner) isQueryRequest_Query() {}
+
+func (*QueryRequest_AppliedFrom) isQueryRequest_Query() {}
 
 func (*QueryRequest_Move) isQueryRequest_Query() {}
 
@@ -3156,8 +3172,9 @@ type QueryResponse struct {
 	Canary         *CanaryCounts          `protobuf:"bytes,210,opt,name=canary,proto3" json:"canary,omitempty"`
 	FormerOwner    *FormerOwnerAnswer     `protobuf:"bytes,910,opt,name=former_owner,json=formerOwner,proto3" json:"former_owner,omitempty"`
 	Answers        *ListAnswersResponse   `protobuf:"bytes,920,opt,name=answers,proto3" json:"answers,omitempty"`
-	Move           *ShardMove             `protobuf:"bytes,915,opt,name=move,proto3" json:"move,omitempty"`           // also with a list of actors or mailboxes, if the class has a route
-	Positions      [][]byte               `protobuf:"bytes,916,rep,name=positions,proto3" json:"positions,omitempty"` // with an index lookup that has move: the position of each actor in the index
+	AppliedFrom    uint64                 `protobuf:"varint,921,opt,name=applied_from,json=appliedFrom,proto3" json:"applied_from,omitempty"` // the number of the last applied message of that partition's outbox
+	Move           *ShardMove             `protobuf:"bytes,915,opt,name=move,proto3" json:"move,omitempty"`                                   // also with a list of actors or mailboxes, if the class has a route
+	Positions      [][]byte               `protobuf:"bytes,916,rep,name=positions,proto3" json:"positions,omitempty"`                         // with an index lookup that has move: the position of each actor in the index
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3512,6 +3529,13 @@ func (x *QueryResponse) GetAnswers() *ListAnswersResponse {
 		return x.Answers
 	}
 	return nil
+}
+
+func (x *QueryResponse) GetAppliedFrom() uint64 {
+	if x != nil {
+		return x.AppliedFrom
+	}
+	return 0
 }
 
 func (x *QueryResponse) GetMove() *ShardMove {
@@ -10599,6 +10623,51 @@ func (x *MoveQuery) GetClass() string {
 	return ""
 }
 
+// AppliedQuery asks how much of another partition's outbox a partition has applied.
+type AppliedQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sender        uint32                 `protobuf:"varint,1,opt,name=sender,proto3" json:"sender,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppliedQuery) Reset() {
+	*x = AppliedQuery{}
+	mi := &file_messages_peer_proto_msgTypes[129]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppliedQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppliedQuery) ProtoMessage() {}
+
+func (x *AppliedQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[129]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppliedQuery.ProtoReflect.Descriptor instead.
+func (*AppliedQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{129}
+}
+
+func (x *AppliedQuery) GetSender() uint32 {
+	if x != nil {
+		return x.Sender
+	}
+	return 0
+}
+
 // ShardMove is a shard's part in the moves of a class.
 type ShardMove struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -10616,7 +10685,7 @@ type ShardMove struct {
 
 func (x *ShardMove) Reset() {
 	*x = ShardMove{}
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10628,7 +10697,7 @@ func (x *ShardMove) String() string {
 func (*ShardMove) ProtoMessage() {}
 
 func (x *ShardMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10641,7 +10710,7 @@ func (x *ShardMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardMove.ProtoReflect.Descriptor instead.
 func (*ShardMove) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{129}
+	return file_messages_peer_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ShardMove) GetVersion() uint32 {
@@ -10709,7 +10778,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\x9f\x15\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xdc\x15\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -10760,7 +10829,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\trecording\x18\x84\x02 \x01(\v2\x17.flow.v1.RecordingQueryH\x00R\trecording\x12,\n" +
 	"\x05lease\x18\x9b\x02 \x01(\v2\x13.flow.v1.LeaseQueryH\x00R\x05lease\x12/\n" +
 	"\x06canary\x18\xd2\x01 \x01(\v2\x14.flow.v1.CanaryQueryH\x00R\x06canary\x12?\n" +
-	"\fformer_owner\x18\x8e\a \x01(\v2\x19.flow.v1.FormerOwnerQueryH\x00R\vformerOwner\x12)\n" +
+	"\fformer_owner\x18\x8e\a \x01(\v2\x19.flow.v1.FormerOwnerQueryH\x00R\vformerOwner\x12;\n" +
+	"\fapplied_from\x18\x99\a \x01(\v2\x15.flow.v1.AppliedQueryH\x00R\vappliedFrom\x12)\n" +
 	"\x04move\x18\x93\a \x01(\v2\x12.flow.v1.MoveQueryH\x00R\x04move\x128\n" +
 	"\aanswers\x18\x98\a \x01(\v2\x1b.flow.v1.ListAnswersRequestH\x00R\aanswers\x124\n" +
 	"\x06demand\x18\xb5\x01 \x01(\v2\x19.flow.v1.GetDemandRequestH\x00R\x06demand\x12\x12\n" +
@@ -10915,7 +10985,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xd5\x11\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xf9\x11\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -10964,7 +11034,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05lease\x18\x9b\x02 \x01(\v2\x14.flow.v1.LeaseStatusR\x05lease\x12.\n" +
 	"\x06canary\x18\xd2\x01 \x01(\v2\x15.flow.v1.CanaryCountsR\x06canary\x12>\n" +
 	"\fformer_owner\x18\x8e\a \x01(\v2\x1a.flow.v1.FormerOwnerAnswerR\vformerOwner\x127\n" +
-	"\aanswers\x18\x98\a \x01(\v2\x1c.flow.v1.ListAnswersResponseR\aanswers\x12'\n" +
+	"\aanswers\x18\x98\a \x01(\v2\x1c.flow.v1.ListAnswersResponseR\aanswers\x12\"\n" +
+	"\fapplied_from\x18\x99\a \x01(\x04R\vappliedFrom\x12'\n" +
 	"\x04move\x18\x93\a \x01(\v2\x12.flow.v1.ShardMoveR\x04move\x12\x1d\n" +
 	"\tpositions\x18\x94\a \x03(\fR\tpositions\"\xfd\x01\n" +
 	"\rErasableQuery\x12\x10\n" +
@@ -11562,7 +11633,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\treceiving\x18\a \x01(\bR\treceiving\"?\n" +
 	"\tMoveQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class\"\xad\x01\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\"&\n" +
+	"\fAppliedQuery\x12\x16\n" +
+	"\x06sender\x18\x01 \x01(\rR\x06sender\"\xad\x01\n" +
 	"\tShardMove\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x06moving\x18\x02 \x01(\bR\x06moving\x12\x12\n" +
@@ -11602,7 +11675,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 135)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 136)
 var file_messages_peer_proto_goTypes = []any{
 	(ReadFallback)(0),               // 0: flow.v1.ReadFallback
 	(MoveStage)(0),                  // 1: flow.v1.MoveStage
@@ -11736,82 +11809,83 @@ var file_messages_peer_proto_goTypes = []any{
 	(*ClassMove)(nil),               // 129: flow.v1.ClassMove
 	(*ActorTransit)(nil),            // 130: flow.v1.ActorTransit
 	(*MoveQuery)(nil),               // 131: flow.v1.MoveQuery
-	(*ShardMove)(nil),               // 132: flow.v1.ShardMove
-	nil,                             // 133: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 134: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 135: flow.v1.WorkflowStanding.ToComeEntry
-	nil,                             // 136: flow.v1.ClassMove.SentToEntry
-	nil,                             // 137: flow.v1.ClassMove.ReceivedFromEntry
-	(*Reply)(nil),                   // 138: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 139: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 140: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 141: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 142: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 143: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 144: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 145: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 146: flow.v1.RepairCall
-	(*ListLimitsRequest)(nil),       // 147: flow.v1.ListLimitsRequest
-	(*ListAnswersRequest)(nil),      // 148: flow.v1.ListAnswersRequest
-	(*GetDemandRequest)(nil),        // 149: flow.v1.GetDemandRequest
-	(*Parcel)(nil),                  // 150: flow.v1.Parcel
-	(*Sight)(nil),                   // 151: flow.v1.Sight
-	(CallState)(0),                  // 152: flow.v1.CallState
-	(*Progress)(nil),                // 153: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 154: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 155: flow.v1.DeadLetter
-	(*Call)(nil),                    // 156: flow.v1.Call
-	(*Gate)(nil),                    // 157: flow.v1.Gate
-	(*ScheduleState)(nil),           // 158: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 159: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 160: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 161: flow.v1.Replies
-	(*SinkProgress)(nil),            // 162: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 163: flow.v1.SourceReport
-	(*Pressure)(nil),                // 164: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 165: flow.v1.ListMailboxesResponse
-	(*ListLimitsResponse)(nil),      // 166: flow.v1.ListLimitsResponse
-	(*ListActorsResponse)(nil),      // 167: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 168: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 169: flow.v1.Journal
-	(*MapPage)(nil),                 // 170: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 171: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 172: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 173: flow.v1.BlobRecords
-	(*Recording)(nil),               // 174: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 175: flow.v1.CanaryCounts
-	(*ListAnswersResponse)(nil),     // 176: flow.v1.ListAnswersResponse
-	(*EraseActor)(nil),              // 177: flow.v1.EraseActor
-	(*ActorData)(nil),               // 178: flow.v1.ActorData
-	(*GroupLoad)(nil),               // 179: flow.v1.GroupLoad
-	(*Start)(nil),                   // 180: flow.v1.Start
-	(*Enqueue)(nil),                 // 181: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 182: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 183: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 184: flow.v1.Notice
-	(*LogPlace)(nil),                // 185: flow.v1.LogPlace
-	(*Manifest)(nil),                // 186: flow.v1.Manifest
-	(*Code)(nil),                    // 187: flow.v1.Code
-	(*Function)(nil),                // 188: flow.v1.Function
-	(*ValuePeriod)(nil),             // 189: flow.v1.ValuePeriod
-	(*MissingMethod)(nil),           // 190: flow.v1.MissingMethod
-	(*MapRange)(nil),                // 191: flow.v1.MapRange
-	(*MapInfo)(nil),                 // 192: flow.v1.MapInfo
-	(*Failure)(nil),                 // 193: flow.v1.Failure
-	(*ActorFilter)(nil),             // 194: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 195: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 196: flow.v1.Object
-	(*Repository)(nil),              // 197: flow.v1.Repository
-	(*SetUpload)(nil),               // 198: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 199: flow.v1.BlobRecord
-	(*Route)(nil),                   // 200: flow.v1.Route
-	(*MovedActor)(nil),              // 201: flow.v1.MovedActor
-	(*Deliveries)(nil),              // 202: flow.v1.Deliveries
+	(*AppliedQuery)(nil),            // 132: flow.v1.AppliedQuery
+	(*ShardMove)(nil),               // 133: flow.v1.ShardMove
+	nil,                             // 134: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 135: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 136: flow.v1.WorkflowStanding.ToComeEntry
+	nil,                             // 137: flow.v1.ClassMove.SentToEntry
+	nil,                             // 138: flow.v1.ClassMove.ReceivedFromEntry
+	(*Reply)(nil),                   // 139: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 140: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 141: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 142: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 143: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 144: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 145: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 146: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 147: flow.v1.RepairCall
+	(*ListLimitsRequest)(nil),       // 148: flow.v1.ListLimitsRequest
+	(*ListAnswersRequest)(nil),      // 149: flow.v1.ListAnswersRequest
+	(*GetDemandRequest)(nil),        // 150: flow.v1.GetDemandRequest
+	(*Parcel)(nil),                  // 151: flow.v1.Parcel
+	(*Sight)(nil),                   // 152: flow.v1.Sight
+	(CallState)(0),                  // 153: flow.v1.CallState
+	(*Progress)(nil),                // 154: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 155: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 156: flow.v1.DeadLetter
+	(*Call)(nil),                    // 157: flow.v1.Call
+	(*Gate)(nil),                    // 158: flow.v1.Gate
+	(*ScheduleState)(nil),           // 159: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 160: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 161: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 162: flow.v1.Replies
+	(*SinkProgress)(nil),            // 163: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 164: flow.v1.SourceReport
+	(*Pressure)(nil),                // 165: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 166: flow.v1.ListMailboxesResponse
+	(*ListLimitsResponse)(nil),      // 167: flow.v1.ListLimitsResponse
+	(*ListActorsResponse)(nil),      // 168: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 169: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 170: flow.v1.Journal
+	(*MapPage)(nil),                 // 171: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 172: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 173: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 174: flow.v1.BlobRecords
+	(*Recording)(nil),               // 175: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 176: flow.v1.CanaryCounts
+	(*ListAnswersResponse)(nil),     // 177: flow.v1.ListAnswersResponse
+	(*EraseActor)(nil),              // 178: flow.v1.EraseActor
+	(*ActorData)(nil),               // 179: flow.v1.ActorData
+	(*GroupLoad)(nil),               // 180: flow.v1.GroupLoad
+	(*Start)(nil),                   // 181: flow.v1.Start
+	(*Enqueue)(nil),                 // 182: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 183: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 184: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 185: flow.v1.Notice
+	(*LogPlace)(nil),                // 186: flow.v1.LogPlace
+	(*Manifest)(nil),                // 187: flow.v1.Manifest
+	(*Code)(nil),                    // 188: flow.v1.Code
+	(*Function)(nil),                // 189: flow.v1.Function
+	(*ValuePeriod)(nil),             // 190: flow.v1.ValuePeriod
+	(*MissingMethod)(nil),           // 191: flow.v1.MissingMethod
+	(*MapRange)(nil),                // 192: flow.v1.MapRange
+	(*MapInfo)(nil),                 // 193: flow.v1.MapInfo
+	(*Failure)(nil),                 // 194: flow.v1.Failure
+	(*ActorFilter)(nil),             // 195: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 196: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 197: flow.v1.Object
+	(*Repository)(nil),              // 198: flow.v1.Repository
+	(*SetUpload)(nil),               // 199: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 200: flow.v1.BlobRecord
+	(*Route)(nil),                   // 201: flow.v1.Route
+	(*MovedActor)(nil),              // 202: flow.v1.MovedActor
+	(*Deliveries)(nil),              // 203: flow.v1.Deliveries
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	138, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	139, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	26,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	139, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	140, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	27,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	28,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	29,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -11820,24 +11894,24 @@ var file_messages_peer_proto_depIdxs = []int32{
 	32,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	68,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	69,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	140, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	141, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	8,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	9,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	141, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	142, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	142, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	143, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	10,  // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	13,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	15,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	16,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	17,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	20,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	143, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	144, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
 	99,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	144, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	145, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	146, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	145, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	146, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	147, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
 	103, // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	147, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
+	148, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
 	100, // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
 	38,  // 30: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
 	37,  // 31: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
@@ -11856,144 +11930,145 @@ var file_messages_peer_proto_depIdxs = []int32{
 	125, // 44: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
 	104, // 45: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
 	18,  // 46: flow.v1.QueryRequest.former_owner:type_name -> flow.v1.FormerOwnerQuery
-	131, // 47: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
-	148, // 48: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
-	149, // 49: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	139, // 50: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	12,  // 51: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
-	150, // 52: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
-	151, // 53: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	133, // 54: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	134, // 55: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	152, // 56: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	153, // 57: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	135, // 58: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	24,  // 59: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	21,  // 60: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	154, // 61: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	155, // 62: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	156, // 63: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	43,  // 64: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	44,  // 65: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	157, // 66: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	30,  // 67: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	158, // 68: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	35,  // 69: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	33,  // 70: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	159, // 71: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	160, // 72: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	161, // 73: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	162, // 74: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	163, // 75: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	164, // 76: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	14,  // 77: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	23,  // 78: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	165, // 79: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	166, // 80: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
-	167, // 81: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	168, // 82: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	169, // 83: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	138, // 84: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	105, // 85: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	102, // 86: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
-	39,  // 87: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
-	40,  // 88: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
-	42,  // 89: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	92,  // 90: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
-	170, // 91: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	171, // 92: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	75,  // 93: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	79,  // 94: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	81,  // 95: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	12,  // 96: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	172, // 97: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	173, // 98: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	120, // 99: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	174, // 100: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	107, // 101: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	126, // 102: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	175, // 103: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	19,  // 104: flow.v1.QueryResponse.former_owner:type_name -> flow.v1.FormerOwnerAnswer
-	176, // 105: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
-	132, // 106: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
-	177, // 107: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	177, // 108: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
-	178, // 109: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
-	41,  // 110: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	156, // 111: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	179, // 112: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
-	156, // 113: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	156, // 114: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	180, // 115: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	53,  // 116: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	53,  // 117: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	181, // 118: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	156, // 119: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	60,  // 120: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	182, // 121: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	183, // 122: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	184, // 123: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	76,  // 124: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	77,  // 125: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	77,  // 126: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
-	185, // 127: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	185, // 128: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	153, // 129: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	186, // 130: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	186, // 131: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	187, // 132: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	188, // 133: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	189, // 134: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
-	87,  // 135: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
-	188, // 136: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
-	188, // 137: flow.v1.ValueReview.before:type_name -> flow.v1.Function
-	188, // 138: flow.v1.ValueReview.after:type_name -> flow.v1.Function
-	186, // 139: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
-	189, // 140: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
-	89,  // 141: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	190, // 142: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
-	187, // 143: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	191, // 144: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	0,   // 145: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
-	180, // 146: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
-	93,  // 147: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
-	94,  // 148: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
-	0,   // 149: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
-	192, // 150: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
-	180, // 151: flow.v1.SlotRead.start:type_name -> flow.v1.Start
-	2,   // 152: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
-	193, // 153: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
-	0,   // 154: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
-	191, // 155: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
-	194, // 156: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	100, // 157: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	187, // 158: flow.v1.Pin.code:type_name -> flow.v1.Code
-	195, // 159: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	110, // 160: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	110, // 161: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	183, // 162: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	196, // 163: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	197, // 164: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	114, // 165: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	196, // 166: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	113, // 167: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	196, // 168: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	196, // 169: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	196, // 170: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	198, // 171: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	199, // 172: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	200, // 173: flow.v1.ClassMove.route:type_name -> flow.v1.Route
-	1,   // 174: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
-	201, // 175: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
-	202, // 176: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
-	136, // 177: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
-	137, // 178: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
-	22,  // 179: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	180, // [180:180] is the sub-list for method output_type
-	180, // [180:180] is the sub-list for method input_type
-	180, // [180:180] is the sub-list for extension type_name
-	180, // [180:180] is the sub-list for extension extendee
-	0,   // [0:180] is the sub-list for field type_name
+	132, // 47: flow.v1.QueryRequest.applied_from:type_name -> flow.v1.AppliedQuery
+	131, // 48: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
+	149, // 49: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
+	150, // 50: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	140, // 51: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	12,  // 52: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
+	151, // 53: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
+	152, // 54: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	134, // 55: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	135, // 56: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	153, // 57: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	154, // 58: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	136, // 59: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	24,  // 60: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	21,  // 61: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	155, // 62: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	156, // 63: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	157, // 64: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	43,  // 65: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	44,  // 66: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	158, // 67: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	30,  // 68: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	159, // 69: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	35,  // 70: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	33,  // 71: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	160, // 72: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	161, // 73: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	162, // 74: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	163, // 75: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	164, // 76: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	165, // 77: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	14,  // 78: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	23,  // 79: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	166, // 80: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	167, // 81: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
+	168, // 82: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	169, // 83: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	170, // 84: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	139, // 85: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	105, // 86: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	102, // 87: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	39,  // 88: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
+	40,  // 89: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
+	42,  // 90: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
+	92,  // 91: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
+	171, // 92: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	172, // 93: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	75,  // 94: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	79,  // 95: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	81,  // 96: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	12,  // 97: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	173, // 98: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	174, // 99: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	120, // 100: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	175, // 101: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	107, // 102: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	126, // 103: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	176, // 104: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	19,  // 105: flow.v1.QueryResponse.former_owner:type_name -> flow.v1.FormerOwnerAnswer
+	177, // 106: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
+	133, // 107: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
+	178, // 108: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	178, // 109: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
+	179, // 110: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	41,  // 111: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	157, // 112: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	180, // 113: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
+	157, // 114: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	157, // 115: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	181, // 116: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	53,  // 117: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	53,  // 118: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	182, // 119: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	157, // 120: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	60,  // 121: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	183, // 122: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	184, // 123: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	185, // 124: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	76,  // 125: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	77,  // 126: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	77,  // 127: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
+	186, // 128: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	186, // 129: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	154, // 130: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	187, // 131: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	187, // 132: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	188, // 133: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	189, // 134: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	190, // 135: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
+	87,  // 136: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
+	189, // 137: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
+	189, // 138: flow.v1.ValueReview.before:type_name -> flow.v1.Function
+	189, // 139: flow.v1.ValueReview.after:type_name -> flow.v1.Function
+	187, // 140: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
+	190, // 141: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
+	89,  // 142: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	191, // 143: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
+	188, // 144: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	192, // 145: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	0,   // 146: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
+	181, // 147: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
+	93,  // 148: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
+	94,  // 149: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
+	0,   // 150: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
+	193, // 151: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
+	181, // 152: flow.v1.SlotRead.start:type_name -> flow.v1.Start
+	2,   // 153: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
+	194, // 154: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
+	0,   // 155: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
+	192, // 156: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
+	195, // 157: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	100, // 158: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	188, // 159: flow.v1.Pin.code:type_name -> flow.v1.Code
+	196, // 160: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	110, // 161: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	110, // 162: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	184, // 163: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	197, // 164: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	198, // 165: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	114, // 166: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	197, // 167: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	113, // 168: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	197, // 169: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	197, // 170: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	197, // 171: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	199, // 172: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	200, // 173: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	201, // 174: flow.v1.ClassMove.route:type_name -> flow.v1.Route
+	1,   // 175: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
+	202, // 176: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
+	203, // 177: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
+	137, // 178: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
+	138, // 179: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
+	22,  // 180: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	181, // [181:181] is the sub-list for method output_type
+	181, // [181:181] is the sub-list for method input_type
+	181, // [181:181] is the sub-list for extension type_name
+	181, // [181:181] is the sub-list for extension extendee
+	0,   // [0:181] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -12052,6 +12127,7 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Lease)(nil),
 		(*QueryRequest_Canary)(nil),
 		(*QueryRequest_FormerOwner)(nil),
+		(*QueryRequest_AppliedFrom)(nil),
 		(*QueryRequest_Move)(nil),
 		(*QueryRequest_Answers)(nil),
 		(*QueryRequest_Demand)(nil),
@@ -12073,7 +12149,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   135,
+			NumMessages:   136,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -45,7 +45,7 @@ var (
 	allowedCommands = strings.Fields("Grant Revoke Complete CompleteBatch AppendItems Report")
 	deniedCommands  = strings.Fields(`
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
-		AnswerSocket Ask Undelivered CopyAnswer ProbeAnswers AnswerReceived
+		AnswerSocket Ask Undelivered CopyAnswer ProbeAnswers AnswerReceived BackfillShard LendSlots CopySources
 		ConfigureClass MoveActors WantActor FinishMove
 		ConfigureLimits OverrideLimit PruneLimits ConfigureIndexes PruneIndexes ImportActors RewriteActors ExpectSocket AbandonSockets
 		BeginRepair EndRepair SetForming ForceFeatureLevel
@@ -62,7 +62,7 @@ var (
 	allowedQueries = strings.Fields("chunks journal map pins")
 	deniedQueries  = strings.Fields(`call canary code list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
 		calls key resolve limits mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications erasable release repair actor_data read
-		former_owner answers move`)
+		former_owner answers move applied_from`)
 )
 
 const tokenText = "a-token-for-the-gpu-pool-of-this-test"

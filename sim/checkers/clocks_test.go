@@ -10,7 +10,7 @@ import (
 func TestWrongLogTimeIsDetected(t *testing.T) {
 	three := []string{"n1: booted", "n2: booted", "n3: booted"}
 	entry := func(at, ahead time.Duration) done {
-		return done{int64(at), (Epoch + int64(at+ahead)) / 1e3, &messages.Enqueue{}, messages.Result{}}
+		return done{at: int64(at), now: (Epoch + int64(at+ahead)) / 1e3, command: &messages.Enqueue{}}
 	}
 	for _, c := range []struct {
 		name  string

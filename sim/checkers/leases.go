@@ -26,18 +26,20 @@ const (
 // ledger is what a partition's log says of slots and attempts, kept in the most
 // simple way there is.
 type ledger struct {
-	at, now int64
-	over    map[messages.NodeID]uint64 // lowest boot whose session may be open
-	slots   map[slotName]*ledgerSlot
-	calls   map[messages.CallID]*ledgerCall
-	ordered map[string]*ledgerOrder // by socket
-	most    map[string]int          // by processor: its concurrency; 0: the partition does not count
-	limits  map[string]int          // by processor: its call limit
-	alone   map[string]bool         // by socket
-	fenced  map[attemptName]bool    // attempts that were leased to slots with lost_after
-	losses  map[attemptName]loss
-	broken  []Violation
-	events  []audit.Event // for the checkers that build on the ledger
+	at, now  int64
+	over     map[messages.NodeID]uint64 // lowest boot whose session may be open
+	slots    map[slotName]*ledgerSlot
+	calls    map[messages.CallID]*ledgerCall
+	ordered  map[string]*ledgerOrder // by socket
+	most     map[string]int          // by processor: its concurrency; 0: the partition does not count
+	limits   map[string]int          // by processor: its call limit
+	ownLimit map[string]bool         // by processor: its call limit is not its concurrency
+	loans    loanBook
+	alone    map[string]bool      // by socket
+	fenced   map[attemptName]bool // attempts that were leased to slots with lost_after
+	losses   map[attemptName]loss
+	broken   []Violation
+	events   []audit.Event // for the checkers that build on the ledger
 
 	pending []proto.Message // effects of the current command that were not followed yet
 	claimed *messages.Start // the turn that a step's outcome has just claimed
@@ -86,12 +88,16 @@ func checkLeases(all []done) []Violation { return followLog(all).broken }
 
 // followLog returns the ledger of a partition's log.
 func followLog(all []done) *ledger {
-	l := &ledger{delivered: map[uint32]uint64{}, losses: map[attemptName]loss{}, fenced: map[attemptName]bool{}, most: map[string]int{}, limits: map[string]int{}, alone: map[string]bool{},
+	l := &ledger{ownLimit: map[string]bool{}, loans: loanBook{},
+		delivered: map[uint32]uint64{}, losses: map[attemptName]loss{}, fenced: map[attemptName]bool{}, most: map[string]int{}, limits: map[string]int{}, alone: map[string]bool{},
 		over: map[messages.NodeID]uint64{}, slots: map[slotName]*ledgerSlot{}, calls: map[messages.CallID]*ledgerCall{}, ordered: map[string]*ledgerOrder{}}
 	for _, d := range all {
 		l.at, l.now, l.pending = d.at, d.now, d.result.Effects
 		l.command(d.command, d.result.Reply)
 		l.followEffects(len(l.pending))
+		for _, m := range d.loans {
+			l.loans.sent(m, d.now)
+		}
 	}
 	return l
 }
@@ -121,7 +127,11 @@ func (l *ledger) command(m proto.Message, reply *messages.Reply) {
 			if isNew {
 				l.delivered[d.From] = seq
 			}
-			switch inner.(type) {
+			switch inner := inner.(type) {
+			case *messages.LendSlots:
+				if isNew {
+					l.loans.received(inner)
+				}
 			case *messages.ConfigureProcessor:
 				if isNew {
 					l.configure(inner)
@@ -190,6 +200,7 @@ func (l *ledger) configure(m proto.Message) {
 		l.emit(m)
 	case *messages.ConfigureProcessor:
 		l.most[m.Processor], l.limits[m.Processor] = int(m.Concurrency), int(cmp.Or(m.CallLimit, m.Concurrency))
+		l.ownLimit[m.Processor] = m.CallLimit != 0
 		l.emit(m)
 	case *messages.SetFeatureLevel:
 		l.emit(m)
@@ -325,10 +336,14 @@ func (l *ledger) start(m *messages.Start) {
 	if len(s.leases) >= s.window && !atHome && !replacesStep {
 		l.wrong(promiseCredits, "call %s is given to slot %s of session %s, which takes %d calls and holds %d", id, m.Slot, m.Session, s.window, len(s.leases))
 	}
-	if most := l.most[s.processor]; most > 0 && !s.isWide() && len(s.leases) == 0 && l.holders(s.processor) >= most && !replacesStep {
+	loaned := l.loans.balance(s.processor, l.now)
+	if !l.ownLimit[s.processor] {
+		loaned.calls = loaned.slots
+	}
+	if most := l.most[s.processor]; most > 0 && !s.isWide() && len(s.leases) == 0 && l.holders(s.processor) >= most+loaned.slots && !replacesStep {
 		l.wrong(promiseAtOnce, "call %s is given to slot %s, and %d others hold calls", id, m.Slot, l.holders(s.processor))
 	}
-	if limit := l.limits[s.processor]; limit > 0 && s.kind != messages.SlotKind_SLOT_ORDINARY && l.running(s.processor) >= limit && !replacesStep {
+	if limit := l.limits[s.processor]; limit > 0 && s.kind != messages.SlotKind_SLOT_ORDINARY && l.running(s.processor) >= limit+loaned.calls && !replacesStep {
 		l.wrong(promiseLimit, "call %s is given to slot %s, and %d others are running", id, m.Slot, l.running(s.processor))
 	}
 	if alone := l.alone[messages.OwnerSocket(m.Socket)]; s.isWide() && alone || s.kind == messages.SlotKind_SLOT_ALONE && !alone {

@@ -7,7 +7,7 @@ import (
 )
 
 func TestPlantedViolationsOfPaceAreFound(t *testing.T) {
-	limited := done{1, 1, &messages.ConfigureSocket{Socket: "s", Ratelimit: "5/s"}, messages.Result{Reply: &messages.Reply{}}}
+	limited := done{1, 1, &messages.ConfigureSocket{Socket: "s", Ratelimit: "5/s"}, messages.Result{Reply: &messages.Reply{}}, nil}
 	at := func(now int64, call string) done {
 		d := enqueued(started(call, "n/1", "0", 1))
 		d.now = now

@@ -10,7 +10,7 @@ func TestPlantedBeginOfWhatWasHandedBackIsFound(t *testing.T) {
 	call := messages.NewCallID("x", 1, 0)
 	back := func(stale bool) done {
 		return done{5, 5, &messages.Complete{Call: call.Bytes(), Attempt: 2, Outcome: messages.Outcome_RELEASED},
-			messages.Result{Reply: &messages.Reply{Result: &messages.Reply_Completed{Completed: &messages.Completed{Stale: stale}}}}}
+			messages.Result{Reply: &messages.Reply{Result: &messages.Reply_Completed{Completed: &messages.Completed{Stale: stale}}}}, nil}
 	}
 	began := func(at int64, attempt string) History {
 		return History{{At: at, Machine: "n1", Line: "began " + call.String() + " " + attempt}}

@@ -40,6 +40,7 @@ type done struct {
 	now     int64 // time of the entry, microseconds
 	command proto.Message
 	result  messages.Result
+	loans   []sentLoan // of the whole entry, in its last command
 }
 
 // MachineOf is the state machine of a group. It has no cache, so a replica with a stale one differs from it.
@@ -131,6 +132,9 @@ func (r *replayed) apply(machine raftstore.Machine, tx kv.Tx, index uint64, c Co
 		return nil, err
 	}
 	all, err := r.withoutLanes(index, entry, results)
+	if err == nil && len(all) > 0 && r.group != messages.Meta {
+		all[len(all)-1].loans, err = loansSent(r.state, tx)
+	}
 	for _, d := range all {
 		d.at, d.now = c.At, entry.Time
 		r.done = append(r.done, d)

@@ -203,7 +203,7 @@ func (w *statefulWalk) do(p *walkSide, m proto.Message) *messages.Reply {
 		w.t.Fatalf("seed %d: %s", w.seed, &Violation{promiseReplay, w.now*1000 - Epoch, fmt.Sprintf("%T differs on a replica without the cache (error: %v)", m, err)})
 	}
 	p.state.Commit(over)
-	p.done = append(p.done, done{w.now*1000 - Epoch, w.now, m, results[0]})
+	p.done = append(p.done, done{w.now*1000 - Epoch, w.now, m, results[0], nil})
 	if v := p.sound(p.index, w.now*1000-Epoch); v != nil {
 		w.t.Fatalf("seed %d: %s", w.seed, v)
 	}

@@ -137,7 +137,7 @@ func (w *workflowWalk) do(p *walkedPartition, m proto.Message) {
 		w.t.Fatalf("%T: %v", m, err)
 	}
 	p.state.Commit(over)
-	p.done = append(p.done, done{w.now*1000 - Epoch, w.now, m, r})
+	p.done = append(p.done, done{w.now*1000 - Epoch, w.now, m, r, nil})
 	for _, e := range r.Effects {
 		if s, ok := e.(*messages.Start); ok {
 			w.running = append(w.running, s)

@@ -84,6 +84,9 @@ func (w *Workflows) storeAnswer(ctx context.Context, m *messages.AnswerSocketReq
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
 	stored := reply.GetEnqueued()
+	if err := w.awaitShards(bounded, to.ID, to.Partition, stored.GetCopies()); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
 	return &messages.AnswerSocketResponse{Position: position, Id: calls.IDText(stored.GetId()), Duplicate: stored.GetDuplicate()}, nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"github.com/elasticcode/flow/internal/node/query/callinfo"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -18,6 +19,9 @@ func (w *writer) call(ctx context.Context, id messages.CallID) error {
 		return err
 	}
 	c := response.Call
+	if shard.IsCopy(c) || w.omitsRelayed && shard.IsRelayed(c) { // another shard has the same answer or call
+		return nil
+	}
 	if err := w.convert(ctx, group, append(c.Arguments.Places(), &c.Result, &c.Output, &c.Artifacts)...); err != nil {
 		return err
 	}

@@ -34,11 +34,12 @@ type Manifest struct {
 	Calls      uint64    `json:"calls"`
 	Blobs      uint64    `json:"blobs"`
 	LostBlobs  []string  `json:"lost_blobs,omitempty"`
+	SpansTime  bool      `json:"spans_time,omitempty"` // shards were read at different times
 }
 
 // ManifestOf returns the manifest of a complete export.
 func ManifestOf(s *messages.ExportSummary) Manifest {
-	return Manifest{Format, s.Network, time.UnixMicro(s.Time).UTC(), s.Actors, s.MapEntries, s.Calls, s.Blobs, s.LostBlobs}
+	return Manifest{Format, s.Network, time.UnixMicro(s.Time).UTC(), s.Actors, s.MapEntries, s.Calls, s.Blobs, s.LostBlobs, s.SpansTime}
 }
 
 // BlobFile returns the path of a blob within an export, with a slash.

@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/classes"
+	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
@@ -32,6 +33,8 @@ type Plan struct {
 	request  *messages.ExportDataRequest
 	selected *selection.Selection
 	classes  []*selection.Class
+
+	spansTime bool // it reads several shards of a processor, each at its own time
 }
 
 // NewPlan checks a request.
@@ -55,7 +58,17 @@ func NewPlan(view kv.View, m *messages.ExportDataRequest) (*Plan, error) {
 	if !m.All && !hasCalls {
 		p.Class, p.Groups = s.Class, shard.All(s.Class.Processor.GetProcessor())
 	}
+	p.spansTime = p.readsShards(view)
 	return p, nil
+}
+
+// readsShards reports whether the export can have data of a processor with shards.
+func (p *Plan) readsShards(view kv.View) bool {
+	processors := store.All(view, messages.Kind_KIND_PROCESSOR)
+	if p.Class != nil {
+		processors = []*messages.Object{p.Class.Processor}
+	}
+	return slices.ContainsFunc(processors, func(o *messages.Object) bool { return shard.IsSharded(o.GetProcessor()) })
 }
 
 func allClasses(view kv.View) (all []*selection.Class) {
@@ -97,7 +110,8 @@ func (p *Plan) Write(ctx context.Context, from Source, time int64, send func(*me
 	if err := p.CheckShards(ctx, from); err != nil {
 		return err
 	}
-	w := newWriter(from, send, &messages.ExportSummary{Time: time, Network: p.Network.GetName()})
+	w := newWriter(from, send, &messages.ExportSummary{Time: time, Network: p.Network.GetName(), SpansTime: p.spansTime})
+	w.omitsRelayed = p.request.All
 	if err := p.selected.FindCalls(ctx, selection.Snapshots{Querier: from}, nil); err != nil {
 		return err
 	}
@@ -188,5 +202,6 @@ func FromBackup(ctx context.Context, from Backup, time int64, m *messages.Export
 	if err != nil {
 		return err
 	}
+	p.spansTime = false // the partitions of a backup are consistent
 	return p.Write(ctx, from, time, send)
 }

@@ -25,6 +25,8 @@ type writer struct {
 	send    func(*messages.ExportPiece) error
 	summary *messages.ExportSummary
 
+	omitsRelayed bool // only the call that runs is written, and not the one that follows it
+
 	lines     bytes.Buffer
 	calls     []*messages.ExportedCall
 	callBytes int

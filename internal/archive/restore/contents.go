@@ -13,7 +13,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// Contents is the network in a backup, before it is prepared to run.
+// Contents is the network in a backup, before it is prepared to run. The messages between its groups have arrived.
 type Contents struct {
 	Restored
 	Time time.Time // the requested time, or the end of the backup if that is earlier
@@ -38,7 +38,9 @@ func Read(restore func(Options) (Restored, error), o Options, read func(*Content
 		if !o.At.IsZero() && o.At.Before(c.Time) {
 			c.Time = o.At
 		}
-		result = read(c)
+		if result = b.deliverOutboxes(c.Time); result == nil {
+			result = read(c)
+		}
 		return errRead
 	}
 	if _, err = restore(o); errors.Is(err, errRead) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/erasure"
@@ -57,6 +58,8 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 		return err
 	case *messages.QueryRequest_Answers:
 		to.Answers, to.Page = partition.ListAnswers(view, q.Answers, now)
+	case *messages.QueryRequest_AppliedFrom:
+		to.AppliedFrom = outbox.AppliedFrom(view, messages.GroupID(q.AppliedFrom.GetSender()))
 	case *messages.QueryRequest_Resolve:
 		page, err := partition.Resolve(view, q.Resolve)
 		if err != nil {

@@ -32,7 +32,7 @@ const (
 
 var queryRules = map[rule]string{
 	byID:      "call calls chunks explain logs redrive workflow key items journal call_blobs lease",
-	whole:     "resolve release blobs backlogs sources demand erasable",
+	whole:     "resolve release blobs backlogs sources demand erasable applied_from",
 	homeOnly:  "gates schedules named_schedules limits code",
 	merged:    "stats pins canary metrics busiest activity waiting standings sinks",
 	combined:  "list find dead answers pressure workflow_pins recording actors mailboxes actor_data move",

@@ -200,6 +200,9 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 	}
 	configuration.CallLimit = capacity.CallLimit(c, o)
 	configuration.Shards = o.GetProcessor().OpenShards
+	if FeatureLevel(c) >= messages.Level080 {
+		configuration.Lenders = o.GetProcessor().ShardPartitions[:configuration.Shards]
+	}
 	if FeatureLevel(c) >= messages.LevelPins {
 		configuration.Code = deployed.CodeOf(p)
 		configuration.Code.Restarted = 0

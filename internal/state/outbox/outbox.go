@@ -9,6 +9,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
+	"time"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -43,6 +44,9 @@ func setNumber(tx kv.Tx, key []byte, n uint64) {
 	tx.Set(key, binary.BigEndian.AppendUint64(nil, n))
 }
 
+// DeliveryTimeout is how long a courier tries to deliver the messages that it has read, before it reads them again.
+const DeliveryTimeout = 5 * time.Second
+
 // Message is one entry of a stream.
 type Message struct {
 	To      messages.GroupID
@@ -62,6 +66,20 @@ func Put(tx kv.Tx, to messages.GroupID, c messages.Command) uint64 {
 func Replace(tx kv.Tx, m Message) {
 	value := binary.BigEndian.AppendUint16(nil, uint16(m.Command.Type))
 	tx.Set(messageKey(m.To, m.Seq), append(value, m.Command.Body...))
+}
+
+// PendingBack yields the unacknowledged messages to a group, from the one with a number back to the oldest.
+func PendingBack(view kv.View, to messages.GroupID, seq uint64) iter.Seq[Message] {
+	return func(yield func(Message) bool) {
+		for seq, acknowledged := min(seq, Last(view, to)), AcknowledgedTo(view, to); seq > acknowledged; seq-- {
+			for m := range PendingAfter(view, to, seq-1) {
+				if !yield(m) {
+					return
+				}
+				break
+			}
+		}
+	}
 }
 
 // IsMessage says whether a key of a group's state is that of a message.

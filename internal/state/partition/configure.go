@@ -38,7 +38,9 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 	calls.WatchWithdrawn(ctx, p.Config, c)
 	calls.WatchMethods(ctx, p, c)
 	durable.WatchVersions(ctx, p, c)
+	opened := p.Config.GetLenders()
 	p.Config, p.Leaving = c, false
+	durable.SendSources(ctx, p, opened)
 	p.SaveConfig(ctx.Tx)
 	p.Credits.Limit(int(c.Concurrency))
 	p.Credits.SetStrict(c.Strict)

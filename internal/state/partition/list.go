@@ -37,8 +37,8 @@ func ListCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip i
 	return listCalls(newListing(view, q).chooseIndex(), q, cursor, skip, now)
 }
 
-// ListShownCalls is like ListCalls, but filters by the states that clients see, and omits relayed calls. A
-// list of all shards then has each call once.
+// ListShownCalls is like ListCalls, but filters by the states that clients see, and omits relayed calls and
+// the copies of answers. A list of all shards then has each call once.
 func ListShownCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip int, now int64) *messages.CallPage {
 	return listCalls(newShownListing(view, q), q, cursor, skip, now)
 }
@@ -102,6 +102,8 @@ type listing struct {
 	skipProtected bool // tags does not match protected run tags
 	omitsRelayed  bool // the partition has relayed calls, and they are not listed
 
+	copies []*socket.Socket // the sockets that store copies of answers, if those are not listed
+
 	started map[uint32]started // by socket; nil unless the filter separates them from the queued calls
 	mixed   bool               // an index that is read also has calls that are shown in another state
 }
@@ -110,6 +112,9 @@ type listing struct {
 func newShownListing(view kv.View, q *messages.ListCallsRequest) *listing {
 	l, p := newListing(view, q), apply.LoadPartition(view)
 	l.omitsRelayed = p.Relayed.Total() > 0
+	if _, isStore := messages.AnsweredSocket(q.Socket); q.Socket == "" || isStore {
+		l.copies = copyStores(view)
+	}
 	if !q.Awaiting && !q.Stalled {
 		l.showStarted()
 	}

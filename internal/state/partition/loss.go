@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/moves"
+	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -54,6 +55,7 @@ type Affected struct {
 //   - Timeouts no longer wait for the answers that it may have stored.
 //   - It gets the stored answers of this partition's sockets again.
 //   - Moves of actors continue with the empty partition.
+//   - The slots that were lent to it or borrowed from it return to their owners.
 func (m *Machine) WriteOff(tx kv.Tx, index uint64, now int64, loss Loss) (a Affected, err error) {
 	unsent, err := unsentCalls(tx, loss.Partition)
 	if err != nil {
@@ -103,6 +105,7 @@ func (m *Machine) WriteOff(tx kv.Tx, index uint64, now int64, loss Loss) (a Affe
 	ctx.Begin()
 	a.Coming = moves.SettleMoves(ctx, loss.Partition)
 	durable.RepeatAnswers(ctx, loss.Partition)
+	slots.WriteOffLoans(ctx, loss.Partition)
 	ctx.Changed = true // it sets timers
 	ctx.Save()
 	return a, voidMessages(tx, loss.Partition)
@@ -174,7 +177,7 @@ func unsentCalls(view kv.View, to messages.GroupID) (map[messages.CallID]bool, e
 
 // voidMessages disables the messages in the outbox to a lost partition that would mislead the empty one. The
 // result of a step names its workflow by a position, which another call will get. A copy of an answer would
-// overtake the earlier answers, and arrive again after them.
+// overtake the earlier answers, and arrive again after them. A loan has been written off.
 func voidMessages(tx kv.Tx, to messages.GroupID) error {
 	for _, pending := range slices.Collect(outbox.PendingTo(tx, to)) {
 		m, err := pending.Command.Decode()
@@ -185,6 +188,8 @@ func voidMessages(tx kv.Tx, to messages.GroupID) error {
 			ended.Step.Workflow = 0
 		} else if answer, ok := m.(*messages.CopyAnswer); ok {
 			answer.Position = 0
+		} else if loan, ok := m.(*messages.LendSlots); ok {
+			loan.Processor = ""
 		} else {
 			continue
 		}

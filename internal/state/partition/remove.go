@@ -76,6 +76,7 @@ func removeEmpty(ctx *apply.Context) (again bool) {
 			again = true
 		}
 		calls.WatchMethods(ctx, p, nil)
+		slots.DropLoans(ctx, p)
 		p.Config, p.Leaving = nil, false
 		calls.RemoveClasses(ctx, p.ID)
 		limits.RemoveAll(ctx, p.ID)

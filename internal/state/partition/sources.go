@@ -17,13 +17,10 @@ import (
 
 // ranges gives what a list is made of, in its order.
 func (l *listing) ranges(from uint64) iter.Seq[seqrange.Range] {
-	if l.omitsRelayed {
-		return l.withoutRelayed(l.storedRanges(from))
-	}
-	return l.storedRanges(from)
+	return l.withoutDuplicates(l.storedRanges(from))
 }
 
-// storedRanges is like ranges, but always includes relayed calls.
+// storedRanges is like ranges, but always includes relayed calls and copies.
 func (l *listing) storedRanges(from uint64) iter.Seq[seqrange.Range] {
 	if l.first == 0 {
 		return l.ever(from)
@@ -318,10 +315,16 @@ func (l *listing) total() (n uint64) {
 func (l *listing) inStates() (n uint64) {
 	if l.socket == "" {
 		p := apply.LoadPartition(l.view)
-		return l.withStarted(l.counted(&p.Counts, p.Relayed))
+		n = l.counted(&p.Counts, p.Relayed)
+		for _, k := range l.copies {
+			n -= l.counted(&k.Counts, k.Relayed)
+		}
+		return l.withStarted(n)
 	}
 	for _, k := range l.sockets() {
-		n += l.counted(&k.Counts, k.Relayed)
+		if !slices.ContainsFunc(l.copies, func(store *socket.Socket) bool { return store.Number == k.Number }) {
+			n += l.counted(&k.Counts, k.Relayed)
+		}
 	}
 	return l.withStarted(n)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/sinks"
+	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -81,6 +82,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return calls.Drain(ctx, ctx.SocketByNumber(uint32(t.Number())), t.From(), budget)
 	case timer.Dispatch:
 		ctx.MarkReady(ctx.Processor(t.Target))
+	case timer.Loans:
+		slots.ReviewLoans(ctx, ctx.Processor(t.Target))
 	case timer.Withdrawn:
 		calls.InterruptWithdrawn(ctx, t)
 	case timer.Pace:

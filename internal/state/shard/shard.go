@@ -70,6 +70,17 @@ const (
 // Home returns the original partition of a processor or socket.
 func Home(p Placed, _ Reason) messages.GroupID { return messages.GroupID(p.GetPartition()) }
 
+// IsCopy reports whether a call stores another shard's copy of an answer. Its parent is the original at home.
+func IsCopy(c *messages.Call) bool {
+	_, isAnswer := messages.AnsweredSocket(c.Socket)
+	return isAnswer && len(c.Parents) > 0
+}
+
+// IsRelayed reports whether a call follows, or has followed, a call in another shard.
+func IsRelayed(c *messages.Call) bool {
+	return len(c.Leader) > 0 && messages.CallIDFrom(c.Leader).Partition() != messages.CallIDFrom(c.Id).Partition()
+}
+
 // Groups converts the partitions of a message.
 func Groups(partitions []uint32) []messages.GroupID {
 	groups := make([]messages.GroupID, len(partitions))

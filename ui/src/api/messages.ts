@@ -2456,6 +2456,7 @@ export interface ExportSummary {
   blobs?: string;
   lostBlobs?: string[];
   unmatched?: string[];
+  spansTime?: boolean;
 }
 
 export interface ImportRequest {

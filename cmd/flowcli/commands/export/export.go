@@ -110,6 +110,9 @@ func report(c *cli.CLI, to string, s *messages.ExportSummary) (err error) {
 	} else {
 		_, err = fmt.Fprintf(c.Out, "exported %s, %s and %s to %s\n", view.Counted(int64(s.Actors), "actor"), view.Counted(int64(s.Calls), "call"), view.Counted(int64(s.Blobs), "blob"), to)
 	}
+	if s.SpansTime {
+		c.Notef("the shards were read at different times, so totals can be wrong; for one point in time, take a backup and use flowcli export --from")
+	}
 	if err == nil && len(s.LostBlobs) > 0 {
 		return messages.Errorf(messages.NotFound, "export", "", "no intact copy was found of %s, which export.json lists", view.Counted(int64(len(s.LostBlobs)), "blob")).
 			WithHint("everything else was exported; a backup file needs its blobs folder next to it")

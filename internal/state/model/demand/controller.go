@@ -57,12 +57,10 @@ func (p peaks) add(now time.Duration, slots int32) peaks {
 // state is one processor during a step.
 type state struct {
 	*messages.Object
-	backlog *messages.Backlog   // of all shards; nil if none has the processor yet
-	shards  []*messages.Backlog // in the order of shard.Open
-	silent  bool                // a shard did not respond
+	backlog *messages.Backlog // of all shards; nil if none has the processor yet
+	silent  bool              // a shard did not respond
 	wanted  int32
-	claimed int32 // of its quotas; at least wanted
-	runs    bool  // the processor may start calls
+	runs    bool // the processor may start calls
 
 	underCPUQuota bool
 	usage         *usage // nil if it was not measured
@@ -87,10 +85,7 @@ func (c *Controller) Step(s *Snapshot, backlogs map[messages.GroupID][]*messages
 		states[i].gather(byShard, backlogs)
 		remembered[o.Id] = states[i].measure(c.peaks[o.Id], s.paused, now)
 		states[i].measureQueues(c.peaks, remembered, s.paused, now)
-		if states[i].claimed = states[i].wanted; len(states[i].shards) > 1 && s.ledger.Limits(i) {
-			states[i].claimed = states[i].evenClaim(c.peaks, remembered, s.paused, now)
-		}
-		wanted[i] = states[i].claimed
+		wanted[i] = states[i].wanted
 	}
 	c.peaks, c.toSample = remembered, s.chooseNodes(states)
 	shares := s.ledger.Share(wanted)
@@ -148,7 +143,7 @@ func (s *Snapshot) targets(states []state, shares []int32) *messages.SetTargets 
 		if !spec.Auto || p.silent || p.Status == model.Deleting {
 			continue
 		}
-		slots := max(min(shares[i], allowed[i], p.claimed), capacity.MinTarget(spec))
+		slots := max(min(shares[i], allowed[i], p.wanted), capacity.MinTarget(spec))
 		if blocked[i] {
 			slots = min(slots, spec.Target)
 		}

@@ -40,9 +40,9 @@ func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport
 		quota := ""
 		switch {
 		case !spec.Auto:
-		case shares[i] < p.claimed:
+		case shares[i] < p.wanted:
 			quota = fullLater[i]
-		case spec.Target < p.claimed:
+		case spec.Target < p.wanted:
 			quota = fullNow[i] // its share is still used by another processor's calls
 		}
 		if d.Limit = s.limitOf(p, quota != ""); d.Limit == messages.LimitQuota {
@@ -110,10 +110,9 @@ func (p *state) sharedLimit(byQuota bool) string {
 	return ""
 }
 
-// reachesConcurrency reports whether a processor runs as many calls as its -w allows, in all or in one shard.
+// reachesConcurrency reports whether a processor runs as many calls as its -w allows.
 func (p *state) reachesConcurrency() bool {
-	limit := p.GetProcessor().Concurrency
-	return p.GetProcessor().LimitsCalls() && (p.backlog.GetRunning() >= int64(limit) || p.fillsShard(limit))
+	return p.GetProcessor().LimitsCalls() && p.backlog.GetRunning() >= int64(p.GetProcessor().Concurrency)
 }
 
 // addSlots adds the resources of a processor's slots to a scheduler's demand.

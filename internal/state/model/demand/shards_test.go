@@ -45,27 +45,25 @@ func TestDemandCoversAllShards(t *testing.T) {
 	n.wantTarget("p", 10)
 }
 
-// Otherwise the busy shard would get only half of what it needs, although the quota has room.
-func TestTheBusiestShardDecidesTheClaimToAQuota(t *testing.T) {
+// The busy shard borrows the other one's part.
+func TestShardsClaimOnlyTheirTotalOfAQuota(t *testing.T) {
 	n := newNetwork(t)
 	n.addQuota(&messages.Quota{Cpus: 8})
 	n.add("p", &messages.Processor{Shards: 2, RequestedPartition: 1})
 	n.start()
-	d := n.stepShards(new(messages.Backlog), &messages.Backlog{Running: 1, Runnable: 2})
-	if n.limits["p"] != 3 || d.Demand[messages.DemandCPU] != 3 {
-		t.Errorf("the busy shard may run %d calls, and the demand is %v; want 3 of each", n.limits["p"], d)
+	n.stepShards(new(messages.Backlog), &messages.Backlog{Running: 1, Runnable: 2})
+	n.wantTarget("p", 3)
+	if d := n.stepShards(new(messages.Backlog), &messages.Backlog{Running: 3, Runnable: 7}); d.Limit != messages.LimitQuota {
+		t.Errorf("the demand is %v, want the quota as its limit", d)
 	}
-	d = n.stepShards(new(messages.Backlog), &messages.Backlog{Running: 3, Runnable: 2})
-	if n.limits["p"] != 4 || d.Limit != messages.LimitQuota {
-		t.Errorf("the busy shard may run %d calls, and the demand is %v; want 4 and the quota as its limit", n.limits["p"], d)
-	}
+	n.wantTarget("p", 8)
 }
 
-func TestAFullShardIsLimitedByItsPartOfTheConcurrency(t *testing.T) {
+func TestOneShardIsLimitedByTheWholeConcurrency(t *testing.T) {
 	n := newNetwork(t)
 	n.add("p", &messages.Processor{Shards: 2, Concurrency: 4})
 	n.start()
-	for running, want := range []string{"", "", messages.LimitConcurrency} {
+	for running, want := range []string{"", "", "", "", messages.LimitConcurrency} {
 		if d := n.stepShards(new(messages.Backlog), &messages.Backlog{Running: int64(running), Runnable: 1}); d.Limit != want {
 			t.Errorf("with %d running calls, the limit is %q, want %q", running, d.Limit, want)
 		}

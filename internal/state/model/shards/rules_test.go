@@ -48,7 +48,7 @@ var (
 	}
 	configureProcessorRules = rules{
 		same: `processor name commit status message retries retrydelay timelimit builtin_echo module no_retry after_retries deadline on_stall
-			code since strict canary rolled_back versions missing routing missing_methods shards periods
+			code since strict canary rolled_back versions missing routing missing_methods shards lenders periods
 			ratelimit`, // the setting is refused, so it is empty
 		divided: "concurrency call_limit",
 	}

@@ -20,12 +20,21 @@ import (
 )
 
 // This file copies stored answers from a socket's home to its other shards, in one order. A new shard can
-// accept calls during its backfill. They compare backfilled answers by time, and their timeouts wait.
+// accept calls during its backfill. They compare backfilled answers by time, and their timeouts wait. A shard
+// that does not receive a copy in time is backfilled too.
 
 // A backfill pauses while its shard has more unacknowledged messages than this.
 const (
 	maxBackfillLag = 2 * apply.MaxWork
 	backfillPause  = 100 * time.Millisecond
+)
+
+const (
+	// silentPause is how often a backfill checks whether a silent shard has returned.
+	silentPause = time.Second
+	// maxMarked limits the messages that BackfillShard reads. Each answer's sender names its own copy, so only a
+	// repeated answer needs a search.
+	maxMarked = 4096
 )
 
 // otherShards returns the other partitions that can have calls of a socket with a route.
@@ -53,6 +62,68 @@ func copyToShards(ctx *apply.Context, k, store *socket.Socket, a *match.Answer) 
 		}
 		values.Mail(ctx, messages.GroupID(to), m)
 	}
+}
+
+// withCopies adds to an answer's reply the messages after which the other shards have the answer. It omits the
+// shards that are being backfilled, because they compare times.
+func withCopies(ctx *apply.Context, k *socket.Socket, reply *messages.Reply) *messages.Reply {
+	if ctx.Partition.Level < messages.Level080 {
+		return reply
+	}
+	for _, to := range shard.Groups(otherShards(ctx, k.Config.Route)) {
+		if last := outbox.Last(ctx.Tx, to); !isBehind(ctx, k.ID, to) && !outbox.Acknowledged(ctx.Tx, to, last) {
+			reply.GetEnqueued().Copies = append(reply.GetEnqueued().Copies, &messages.Deliveries{To: uint32(to), Seq: last})
+		}
+	}
+	return reply
+}
+
+// BackfillShard marks the copies that a silent shard has not acknowledged. It leaves later answers to a backfill,
+// which starts when the shard has returned.
+func BackfillShard(ctx *apply.Context, m *messages.BackfillShard) *messages.Reply {
+	to, seq := messages.GroupID(m.Copy.GetTo()), m.Copy.GetSeq()
+	store, ok := ctx.Socket(messages.AnswersSocket(m.Socket))
+	if !ok || seq > outbox.Last(ctx.Tx, to) || outbox.Acknowledged(ctx.Tx, to, seq) {
+		return ctx.Unchanged(&messages.Reply{})
+	}
+	for _, pending := range unmarkedCopies(ctx.Tx, m.Socket, to, seq) {
+		outbox.Replace(ctx.Tx, pending)
+	}
+	b := match.Backfill{Store: store.Number, Shard: uint32(to)}
+	if _, running := b.Next(ctx.Tx); !running {
+		b.SetNext(ctx.Tx, ctx.Partition.Seq+1)
+		ctx.SetTimer(timer.Timer{At: ctx.Now + silentPause.Microseconds(), Kind: timer.BackfillAnswers, Target: b.Target(), Value: []byte(timer.Seq(seq))})
+	}
+	return &messages.Reply{}
+}
+
+// unmarkedCopies returns marked replacements for a socket's copies in the outbox, from a message back to the
+// last copy that has a mark.
+func unmarkedCopies(view kv.View, socket string, to messages.GroupID, seq uint64) (marked []outbox.Message) {
+	for pending := range outbox.PendingBack(view, to, seq) {
+		if seq-pending.Seq >= maxMarked {
+			break
+		}
+		if pending.Command.Type != messages.CommandCopyAnswer {
+			continue
+		}
+		decoded, err := pending.Command.Decode()
+		if err != nil {
+			apply.Fail("cannot decode message %d to partition %d: %v", pending.Seq, to, err)
+		}
+		m := decoded.(*messages.CopyAnswer)
+		if m.Socket != socket {
+			continue
+		} else if m.Backfilled {
+			break
+		}
+		m.Backfilled = true
+		if pending.Command, err = messages.NewCommand(m); err != nil {
+			apply.Fail("cannot encode a message to partition %d: %v", to, err)
+		}
+		marked = append(marked, pending)
+	}
+	return marked
 }
 
 func copyOf(view kv.View, k *socket.Socket, a *match.Answer) *messages.CopyAnswer {
@@ -154,10 +225,17 @@ func backfillAt(ctx *apply.Context, b match.Backfill, next uint64, at int64) {
 	ctx.SetTimer(timer.Timer{At: at, Kind: timer.BackfillAnswers, Target: b.Target()})
 }
 
-// continueBackfill sends the next answers to a new shard.
-func continueBackfill(ctx *apply.Context, b match.Backfill) {
+// continueBackfill sends the next answers to a shard. For a silent shard, the timer's value is the message that
+// it must acknowledge first.
+func continueBackfill(ctx *apply.Context, t timer.Timer) {
+	b := match.BackfillOf(t.Target)
 	from, _ := b.Next(ctx.Tx)
 	to := messages.GroupID(b.Shard)
+	if len(t.Value) > 0 && !outbox.Acknowledged(ctx.Tx, to, t.From()) {
+		t.At = ctx.Now + silentPause.Microseconds()
+		ctx.SetTimer(t)
+		return
+	}
 	if outbox.Last(ctx.Tx, to)-outbox.AcknowledgedTo(ctx.Tx, to) > uint64(ctx.Cap(maxBackfillLag)) {
 		backfillAt(ctx, b, from, ctx.Now+backfillPause.Microseconds())
 		return

@@ -15,7 +15,7 @@ import (
 
 // Commands lists the commands for durable calls, and the answers that workflows also accept.
 var Commands = []apply.Command{apply.Always(Orphan), apply.On(Rerun), apply.On(Rewind), apply.On(Repair), apply.On(Answer), apply.On(Ask), apply.On(AnswerSocket), apply.Always(Undelivered),
-	apply.On(CopyAnswer), apply.Always(ProbeAnswers), apply.Always(AnswerReceived)}
+	apply.On(CopyAnswer), apply.Always(ProbeAnswers), apply.Always(AnswerReceived), apply.Always(BackfillShard), apply.Always(CopySources)}
 
 // Journals implements apply.Journals.
 type Journals struct{}
@@ -93,7 +93,7 @@ func Fire(ctx *apply.Context, t timer.Timer) int {
 	case timer.DeliverMatch:
 		return continueDelivery(ctx, match.Topic(t.Target))
 	case timer.BackfillAnswers:
-		continueBackfill(ctx, match.BackfillOf(t.Target))
+		continueBackfill(ctx, t)
 	case timer.ProbeAgain:
 		probeAgain(ctx, t.Number())
 		return 1

@@ -36,7 +36,7 @@ func storeAnswer(ctx *apply.Context, m *messages.AnswerSocket) (*messages.Reply,
 		return nil, messages.Errorf(messages.Conflict, op, k.String(), "the idempotency key was already used for another answer with this event and match").
 			WithHint("use a different key")
 	} else if known {
-		return reply, nil
+		return withCopies(ctx, k, reply), nil
 	}
 	in := &messages.TurnInput{Kind: messages.InputKind_INPUT_EVENT, Time: ctx.Now, Event: m.Answer.Event, Match: m.Answer.Match,
 		By: call.Cut(m.Answer.By, messages.MaxName), Value: m.Answer.Value, WebhookTime: m.Answer.WebhookTime}
@@ -52,7 +52,7 @@ func storeAnswer(ctx *apply.Context, m *messages.AnswerSocket) (*messages.Reply,
 	a.Add(ctx.Tx, store.Number)
 	copyToShards(ctx, k, store, a)
 	deliver(ctx, topic)
-	return apply.Enqueued(id, messages.CallState_FINISHED, false), nil
+	return withCopies(ctx, k, apply.Enqueued(id, messages.CallState_FINISHED, false)), nil
 }
 
 // answeredSocket returns the socket that an answer is for, and checks the answer.

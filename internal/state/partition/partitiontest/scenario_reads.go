@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 )
@@ -135,7 +136,7 @@ func matches(q *messages.ListCallsRequest, rec *call.Record) bool {
 // checkList compares the joined pages of a list with a search through all records.
 func checkList(view kv.View, now int64, all []*call.Record, q *messages.ListCallsRequest) {
 	checkPages(all, q, func(cursor []byte) *messages.CallPage { return partition.ListCalls(view, q, cursor, 0, now) })
-	shown, differs := slices.DeleteFunc(slices.Clone(all), (*call.Record).Relayed), false
+	shown, differs := slices.DeleteFunc(slices.Clone(all), func(rec *call.Record) bool { return rec.Relayed() || shard.IsCopy(rec.Call) }), false
 	for i, rec := range shown {
 		if state := rec.ShownState(); state != rec.State {
 			shown[i], differs = &call.Record{Call: proto.CloneOf(rec.Call)}, true

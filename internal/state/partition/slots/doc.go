@@ -6,6 +6,7 @@
 //     boot has a session.
 //   - A slot (state/slot) has its processor, commit, window and leases.
 //   - A processor's credits (state/processor) have the load of each of its slots.
+//   - Its loans (state/processor) have the parts of its limits that its shards have lent each other.
 //
 // # States
 //

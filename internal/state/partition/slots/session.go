@@ -15,7 +15,7 @@ import (
 )
 
 // Commands lists the session and slot commands.
-var Commands = []apply.Command{apply.On(Grant), apply.On(Revoke), apply.On(EndSession), apply.On(ExpireSlots), apply.On(ForgetNode)}
+var Commands = []apply.Command{apply.On(Grant), apply.On(Revoke), apply.On(EndSession), apply.On(ExpireSlots), apply.On(ForgetNode), apply.Always(LendSlots)}
 
 // Grant sets a slot's window. The first grant of a session opens it and ends the node's older
 // sessions, whose process has exited.

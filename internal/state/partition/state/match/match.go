@@ -198,6 +198,21 @@ func Newest(view kv.View, store uint32, limit int) []uint64 {
 	return positions(view.ScanBack(orderKey(store, 0), orderKey(store+1, 0)), limit)
 }
 
+// Between yields the positions of an internal socket's answers from first to last, or in reverse.
+func Between(view kv.View, store uint32, first, last uint64, ascend bool) iter.Seq[uint64] {
+	scan := view.ScanBack
+	if ascend {
+		scan = view.Scan
+	}
+	return func(yield func(uint64) bool) {
+		for key := range scan(orderKey(store, first), append(orderKey(store, last), 0)) {
+			if !yield(binary.BigEndian.Uint64(key[len(key)-8:])) {
+				return
+			}
+		}
+	}
+}
+
 func positions(keys iter.Seq2[[]byte, []byte], limit int) (seqs []uint64) {
 	for key := range keys {
 		if seqs = append(seqs, binary.BigEndian.Uint64(key[len(key)-8:])); len(seqs) == limit {

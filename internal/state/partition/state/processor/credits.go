@@ -41,6 +41,9 @@ type Credits struct {
 
 	waiting []byte // by index, up to the last slot with a call that waits for another; only with shards
 
+	loaned Amount // what the loans between shards add to the limits; see ApplyLoans
+	owes   bool   // another shard has recalled a loan, so the limits are strict
+
 	groups []uint32             // by index, up to the last slot whose group is not 0
 	route  *messages.QueueRoute // see Restrict; it is not stored
 }
@@ -119,7 +122,8 @@ func (c *Credits) loadOf(index int) byte {
 // full reports whether as many slots hold calls as may, so that only those take more. over reports
 // whether more than that hold calls. Wide slots do not count.
 func (c *Credits) full() (full, over bool) {
-	if c.most == 0 || len(c.load) <= c.most {
+	limit := max(c.most+c.loaned[OfSlots], 0)
+	if c.most == 0 || len(c.load) <= limit {
 		return false, false
 	}
 	holding := 0
@@ -128,7 +132,19 @@ func (c *Credits) full() (full, over bool) {
 			holding++
 		}
 	}
-	return holding >= c.most, holding > c.most
+	return holding >= limit, holding > limit
+}
+
+// isStrict reports whether no slot takes a call while more slots than the limit hold calls.
+func (c *Credits) isStrict() bool { return c.strict || c.owes }
+
+// isOverdue reports whether a slot that is not wide must drain, so that the shard can return a loan.
+func (c *Credits) isOverdue(index uint16) bool {
+	if !c.owes || c.IsWide(index) {
+		return false
+	}
+	_, over := c.full()
+	return over
 }
 
 func isHolding(load byte) bool {
@@ -142,7 +158,7 @@ func (c *Credits) AcceptsExtra(index uint16, leases int, alone bool) bool {
 		return c.Accepts(index, alone)
 	}
 	full, _ := c.full()
-	return c.Suits(index, alone) && leases < messages.MaxWindow && (leases > 0 || !full) && !c.AtCallLimit()
+	return c.Suits(index, alone) && leases < messages.MaxWindow && (leases > 0 || !full) && !c.AtCallLimit() && !c.isOverdue(index)
 }
 
 // ByHash returns the index of the slot that a hash belongs to, and skips idle spare slots. It uses
@@ -262,7 +278,7 @@ func (c *Credits) least(alone bool) (int, bool) {
 		nobody     = 2 * behindWide
 	)
 	full, over := c.full()
-	if over && c.strict && len(c.kinds) == 0 || c.AtCallLimit() {
+	if over && c.isStrict() && len(c.kinds) == 0 || c.AtCallLimit() {
 		return 0, false
 	}
 	best, at := nobody, 0
@@ -284,7 +300,7 @@ func (c *Credits) least(alone bool) (int, bool) {
 		case !c.Suits(uint16(i), alone):
 			continue
 		case c.IsWide(uint16(i)):
-		case full && rank < perCall || over && c.strict:
+		case full && rank < perCall || over && c.isStrict():
 			continue
 		case rank >= perCall:
 			rank += behindWide

@@ -64,27 +64,17 @@ func (c *Credits) LimitCalls(limit int) { c.callLimit = limit }
 
 // AtCallLimit reports whether the processor has slots of several kinds, and runs as many calls as it may.
 func (c *Credits) AtCallLimit() bool {
-	limit := c.callLimit
+	limit, which := c.callLimit, OfCalls
 	if limit == 0 {
-		limit = c.most
+		limit, which = c.most, OfSlots
 	}
-	if len(c.kinds) == 0 || limit <= 0 {
-		return false
-	}
-	for i := range c.load {
-		if c.IsWide(uint16(i)) {
-			limit -= int(c.kinds[i].running) - c.Waiting(uint16(i))
-		} else if c.counts(i) {
-			limit--
-		}
-	}
-	return limit <= 0
+	return len(c.kinds) > 0 && limit > 0 && c.Used()[which] >= limit+c.loaned[which]
 }
 
 // Accepts reports whether a slot that already holds calls, or is wide, can take another within its window.
 func (c *Credits) Accepts(index uint16, alone bool) bool {
 	_, open := c.Load(index)
-	return open && c.Suits(index, alone) && !c.AtCallLimit()
+	return open && c.Suits(index, alone) && !c.AtCallLimit() && !c.isOverdue(index)
 }
 
 // MarkAlone records whether the calls of a socket that is in the ring run alone.

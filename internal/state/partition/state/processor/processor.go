@@ -51,6 +51,7 @@ type Processor struct {
 	Turns   Turns
 	Limits  LimitTurns
 	Credits Credits
+	Loans   Loans
 
 	VersionQueues []*VersionQueue // none is empty; the first is served next
 
@@ -130,6 +131,9 @@ func Load(view kv.View, id string, recent *Configs) *Processor {
 		p.Credits.SetStrict(p.Config.GetStrict())
 	}
 	p.Credits.LimitCalls(int(p.Config.GetCallLimit()))
+	if len(p.Config.GetLenders()) > 0 {
+		p.loadLoans(view)
+	}
 	return p
 }
 

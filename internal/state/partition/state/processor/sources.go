@@ -72,6 +72,37 @@ func (s Sources) add(commit string, arrived int64) {
 	}
 }
 
+// Encode returns the argument for Adopt.
+func (s Sources) Encode() []byte {
+	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(s.CodeSources)
+	if err != nil {
+		codec.Fail("cannot encode the sources of processor %s: %v", s.processor, err)
+	}
+	return b
+}
+
+// Adopt puts the sources of a processor's home before those that only this shard has. A source that both have
+// gets the patches of both. It reports whether the encoding was valid.
+func (s Sources) Adopt(encoded []byte) bool {
+	home := Sources{CodeSources: new(messages.CodeSources)}
+	if proto.Unmarshal(encoded, home.CodeSources) != nil {
+		return false
+	}
+	for _, own := range s.Sources {
+		if c := home.Find(own.Hash); c != nil {
+			c.Patches, c.Dropped = union(c.Patches, own.Patches), union(c.Dropped, own.Dropped)
+		} else {
+			home.Sources = append(home.Sources, own)
+		}
+	}
+	s.Sources = home.Sources[max(0, len(home.Sources)-maxSources):]
+	return true
+}
+
+func union(a, b []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
 func sourceHash(commit string) string { return commit[strings.LastIndexByte(commit, '~')+1:] }
 
 // Save writes the list.

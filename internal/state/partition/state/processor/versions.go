@@ -136,7 +136,7 @@ func (p *Processor) VersionSlot(version string, affinity uint32, alone bool) (in
 	for _, s := range p.Credits.versions {
 		switch {
 		case !found || s.version != wanted || !p.Credits.Suits(s.index, alone):
-		case atCallLimit || !p.Credits.IsWide(s.index) && (full && s.leases == 0 || over && p.Credits.strict):
+		case atCallLimit || !p.Credits.IsWide(s.index) && (full && s.leases == 0 || over && p.Credits.isStrict()):
 			result = max(result, Limited)
 		case s.leases < least || s.leases == least && uint32(s.index)+1 == affinity:
 			index, least, result = s.index, s.leases, Free

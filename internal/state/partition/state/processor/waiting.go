@@ -8,7 +8,7 @@ import (
 )
 
 // A shard has only a part of its processor's limits. A call that waits for another call does not count
-// toward that part. Otherwise a part of one slot could never run the child of its own call.
+// toward that part. Otherwise its child would need a loan, and could starve while the other shards are busy.
 
 // SetWaiting records how many of a slot's calls wait for other calls.
 func (c *Credits) SetWaiting(index uint16, calls int) {

@@ -431,3 +431,16 @@ func Standings(view kv.View) (all []*messages.Standing) {
 
 // Home returns the home partition of a socket that has a route.
 func (k *Socket) Home() messages.GroupID { return messages.GroupID(k.Config.Route.Partitions[0]) }
+
+// WithPrefix returns the sockets whose IDs start with a prefix.
+func WithPrefix(view kv.View, prefix string) (all []*Socket) {
+	var found []string
+	for key := range view.Scan([]byte(configs+prefix), kv.PrefixEnd([]byte(configs+prefix))) {
+		found = append(found, string(key[len(configs):]))
+	}
+	for _, id := range found {
+		s, _ := Load(view, id, nil)
+		all = append(all, s)
+	}
+	return all
+}
