@@ -11,7 +11,7 @@ import (
 var changeClauses = []script.Clause{
 	{Usage: "state JSON", Help: "The actor's new state."},
 	{Usage: "remind METHOD [FIELD=VALUE...]", Help: "A reminder, with the fields after, every or cancel."},
-	{Usage: "call SOCKET" + argumentsUsage + " [FIELD=VALUE...]", Help: "A call, with the fields of Request. A turn awaits it."},
+	{Usage: "call SOCKET [blocks]" + argumentsUsage + " [FIELD=VALUE...]", Help: "A call, with the fields of Request. A turn awaits it. With blocks, nothing else can wake the turn."},
 	{Usage: "step NAME [FIELD=VALUE...]", Help: "A step of a durable function."},
 	{Usage: "cancel-child N [FIELD=VALUE...]", Help: "Cancels the child of the durable function's request N."},
 	{Usage: "send-ask CALL EVENT [FIELD=VALUE...]", Help: "Sends an event to another durable call, and waits for its reply."},
@@ -51,6 +51,9 @@ func (w *world) changes(start *messages.Start, clauses []*script.Line) *messages
 			o, _ := w.socket(word)
 			add(&messages.Request{Target: o.Name, Name: o.Name, Socket: o.Id, Partition: w.childPartition(start, o, len(earlier)+1),
 				Arguments: arguments(clause), Awaited: start.Turn != nil}, clause)
+			if clause.Has("blocks") {
+				c.Waits = append(c.Waits, &messages.JournalRef{Number: uint32(len(earlier))})
+			}
 		case "step":
 			add(&messages.Request{Kind: messages.RequestKind_REQUEST_STEP, Target: word, Awaited: true}, clause)
 		case "cancel-child":

@@ -44,6 +44,9 @@ func (w *world) Finish() {
 	if conditions.IsStepwise(w.t) {
 		w.repeatStepwise()
 	}
+	if wantsTwins() {
+		w.compareTwins(variants(w.t, w.twinnable(), twinCount()))
+	}
 	for _, g := range w.partitions() {
 		if len(g.processors) > 0 {
 			(&partitiontest.Scenario{Group: g.id, Log: &g.log, State: g.state, Now: w.now}).Suite().Run(w.t)

@@ -97,6 +97,7 @@ func deploy(w *world, l *script.Line) {
 		return
 	}
 	o.Id = w.newID()
+	o.GetProcessor().Shards = max(o.GetProcessor().Shards, w.shardsFor(o.GetProcessor()))
 	w.request(w.meta(), &messages.Create{Object: o})
 }
 
@@ -196,7 +197,7 @@ func processorFacts(w *world) (facts []fact) {
 			text += " (" + o.Message + ")"
 		}
 		f := fact{subject: "processor " + o.Name, text: text}
-		if len(w.partitions()) > 1 {
+		if len(w.partitions()) > 1 && w.twin == nil {
 			f.intro = fmt.Sprintf("in p%d, ", o.GetProcessor().Partition)
 		}
 		facts = append(facts, f)

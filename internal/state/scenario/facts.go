@@ -17,7 +17,11 @@ func (w *world) changedFacts() (lines []string) {
 		before[f.subject] = f
 	}
 	var facts []fact
-	for _, watch := range watchers() {
+	watchers := watchers()
+	if w.twin != nil {
+		watchers = twinWatchers()
+	}
+	for _, watch := range watchers {
 		facts = append(facts, watch(w)...)
 	}
 	for _, f := range facts {

@@ -116,8 +116,10 @@ func (w *world) apply(g *group, m proto.Message) *messages.Reply {
 		script.Fatalf("%s refused %T (%v), but wrote %d keys", g, m, result.Reply.Error.Err(), tx.Len())
 	}
 	g.state.Commit(tx)
-	if err := g.checkInvariants(); err != nil {
-		script.Fatalf("an invariant of %s does not hold after %T {%v}: %v", g, m, m, err)
+	if w.twin == nil { // a twin saves time, and checks them after each line
+		if err := g.checkInvariants(); err != nil {
+			script.Fatalf("an invariant of %s does not hold after %T {%v}: %v", g, m, m, err)
+		}
 	}
 	for _, effect := range result.Effects {
 		switch e := effect.(type) {

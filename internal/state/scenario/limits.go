@@ -21,6 +21,11 @@ func overrideLimit(w *world, l *script.Line) {
 
 func overrideKey(w *world, l *script.Line) {
 	o, g := w.socket(l.Words[0])
+	if s := o.GetSocket(); s.Kind.Method() {
+		processor, _ := w.processor(s.Processor)
+		class, _ := messages.SplitMethod(s.Function)
+		g = w.ownerOf(processor, class, l.Words[1])
+	}
 	m := &messages.ConfigureKey{Socket: o.Id, Key: l.Words[1]}
 	w.setFields(m, l.Rest)
 	w.request(g, m)

@@ -16,10 +16,12 @@ import (
 type callNames struct {
 	byID   map[messages.CallID]string
 	byName map[string]messages.CallID
+
+	bySignature map[string][]string // the names that were generated, oldest first
 }
 
 func newCallNames() callNames {
-	return callNames{map[messages.CallID]string{}, map[string]messages.CallID{}}
+	return callNames{map[messages.CallID]string{}, map[string]messages.CallID{}, map[string][]string{}}
 }
 
 func (n callNames) add(name string, id messages.CallID) {
@@ -45,6 +47,7 @@ func (n callNames) of(c *messages.Call) string {
 		name = fmt.Sprint(stem, "#", i)
 	}
 	n.add(name, id)
+	n.bySignature[n.signature(c)] = append(n.bySignature[n.signature(c)], name)
 	return name
 }
 
@@ -53,7 +56,11 @@ func (n callNames) of(c *messages.Call) string {
 func (w *world) newCall(name string, g *group) messages.CallID {
 	id := messages.NewCallID(name, g.id, 0)
 	if known, ok := w.names.byName[name]; ok && known != id {
-		script.Fatalf("another call already has the name %s", name)
+		if w.twin == nil {
+			script.Fatalf("another call already has the name %s", name)
+		}
+		w.twin.reusedKey = true
+		w.names.add("earlier "+name, known)
 	}
 	w.names.add(name, id)
 	return id
@@ -65,6 +72,7 @@ func (w *world) call(name string) (messages.CallID, *group) {
 	if !ok {
 		script.Fatalf("%s", script.Unknown("call", name, slices.Sorted(maps.Keys(w.names.byName))))
 	}
+	id = w.leaderOf(id)
 	return id, w.groups[id.Partition()]
 }
 

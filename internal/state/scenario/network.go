@@ -40,6 +40,9 @@ func createNetwork(w *world, l *script.Line) {
 }
 
 func (w *world) found(partitions, level int, nodes []string, cpus int) {
+	if w.twin != nil {
+		partitions = max(partitions, twinShards)
+	}
 	for id := range partitions + 1 {
 		w.groups = append(w.groups, newGroup(messages.GroupID(id), w.workCap))
 	}

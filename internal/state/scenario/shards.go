@@ -36,6 +36,10 @@ func (w *world) locate(socket *messages.Object, key string, args *messages.Argum
 		Probe: func(in messages.GroupID) proto.Message {
 			return &messages.Enqueue{Id: messages.NewCallID(key, in, 0).Bytes(), Owner: owner}
 		}})
+	if err != nil && w.deliverSlow() { // a twin waits as the API does
+		w.deliverAll()
+		return w.locate(socket, key, args)
+	}
 	if err != nil {
 		w.printf("refused: %v", err)
 		return nil, 0

@@ -24,7 +24,8 @@ type world struct {
 	groups []*group // by ID, so the model is first; empty until the network is created
 	ids    int      // how many IDs it has generated
 
-	workCap int // see partition.Machine
+	workCap int   // see partition.Machine
+	twin    *twin // nil unless the world repeats another one to compare shards
 
 	upSince   int64 // when the latest downtime ended
 	ticksHeld bool  // the leaders propose no ticks of schedules
@@ -73,7 +74,7 @@ const maxRounds = 2000
 // settle does what the leaders and agents would do now, until nothing is left.
 func (w *world) settle() {
 	for range maxRounds {
-		busy := w.deliverAll() || w.leadModel() || w.runAgents() || w.fireTimers() || w.fireSchedules()
+		busy := w.deliverAll() || w.leadModel() || w.runAgents() || w.fireTimers() || w.fireSchedules() || w.deliverSlow()
 		if !busy {
 			return
 		}

@@ -1,0 +1,60 @@
+package shard
+
+// Difference is a way in which users can tell that a processor has shards.
+type Difference struct {
+	Name    string
+	Subject string
+	Text    string // Markdown for docs/operations/shards.md
+
+	// Temporary marks a fault that has not been fixed yet. The other differences stay, because equality would
+	// make the shards wait for each other.
+	Temporary bool
+
+	// Test names a test that shows the difference, if the twins of package scenario cannot.
+	Test string
+}
+
+// Differences lists all that shards change, except capacity. The twins of package scenario allow nothing else, and
+// fail if an entry no longer occurs. Their test also writes this list into the manual.
+var Differences = []Difference{
+	{Name: "order", Subject: "Order and priorities of calls that wait for a slot",
+		Text: "They hold within each shard, and so does the order in which a [sink](../guides/sinks.md) exports calls. " +
+			"A free slot can take a tenth of a second to reach another shard."},
+	{Name: "placeholders", Subject: "Failed calls that feed a [gate](../guides/data-flow.md#join-inputs-with-a-gate)",
+		Text: "A failed call's placeholder waits only for the older calls of its own shard."},
+	{Name: "retention", Subject: "Retention",
+		Text: "Limits such as `--keep-calls` apply to each shard, so three shards keep three times as many calls. " +
+			"One shard can keep an answer longer than another."},
+	{Name: "keys", Subject: "[Idempotency keys](../guides/idempotency.md#send-a-call-only-once)",
+		Text: "If you reuse a key for another actor or socket, it can create a second call instead of failing."},
+	{Name: "batches", Subject: "Batches of methods",
+		Text: "The API method `Tasks/SubmitBatch` fails with `INVALID` for a class that is spread. The SDKs then send the calls one by one."},
+	{Name: "settings", Subject: "`-w`, `concurrency` and the processor's `--rate-limit`",
+		Text: "Flow refuses a limit below the number of shards, and a rate limit for the whole processor."},
+	{Name: "escapes", Subject: "A new [setting that needs one shard](#add-a-setting-that-needs-one-shard)",
+		Text: "It does not apply to the unfinished calls in other shards."},
+	{Name: "reminders", Subject: "Reminders of an actor that moves",
+		Text: "Lists show a cancelled call for each reminder, and the new call that replaces it."},
+	{Name: "clocks", Subject: "[Answers with a match](../reference/events.md#shards)",
+		Text: "A shard that is new, or was unreachable, compares clocks to decide whether an answer came before a call."},
+	{Name: "sent answers", Subject: "An answer that a durable function or an actor sends", Test: "TestAFunctionsAnswerCanReachALaterCall",
+		Text: "It can reach a call that was accepted just after the sender's commit."},
+	{Name: "blocked calls", Subject: "A task that waits for another call", Test: "TestAWaitingCallDoesNotCountTowardTheLimit",
+		Text: "It does not count toward `-w` or a quota."},
+	{Name: "silent borrower", Subject: "A shard without a quorum", Test: "TestALenderUsesItsSlotsWhileTheBorrowerIsSilent",
+		Text: "The others take back the slots that it has borrowed within ten seconds. Its calls may still run, and exceed `-w`."},
+	{Name: "sources", Subject: "[Sources](../guides/sources.md)", Test: "TestAnyShardCanBlockASource",
+		Text: "A source pauses when any shard has too many waiting calls, so three shards can hold three times as many."},
+
+	{Name: "reruns", Temporary: true, Subject: "A failed durable method whose actor has moved",
+		Text: "Flow refuses to rerun, repair or redrive it. Call the method again."},
+	{Name: "deadlocks", Temporary: true, Subject: "Calls in different shards that wait for each other",
+		Text: "Neither fails with `deadlock`. `flowcli explain call` and `flowcli doctor` report the cycle, and you cancel one of the calls."},
+	{Name: "watchers", Temporary: true, Subject: "Watching an actor that moves", Test: "TestOnlyTheWatchersOfAnActorThatMovesAreGone",
+		Text: "The watcher gets the error `GONE`. Watch again without an offset, and read the state."},
+	{Name: "lanes", Temporary: true, Subject: "The API method [`Tasks/Send`](../reference/api.md#taskssend)", Test: "TestNoItemOfASpreadLaneSucceedsAfterOneThatMustBeResent",
+		Text: "If an item must be resent, the request's later items for the same socket are skipped or fail with `UNAVAILABLE`, also in other shards. " +
+			"Resend them with the same idempotency keys."},
+	{Name: "origins", Temporary: true, Subject: "A [relayed call](#relayed-calls)", Test: "TestEachFieldOfACallDeclaresWhetherARelayCarriesIt",
+		Text: "Only the first call shows the plug, routing key or scheduled time that it came from."},
+}
