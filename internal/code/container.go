@@ -9,6 +9,15 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+// requestedImage returns the image that a processor's settings select now. It has no reference if the
+// processor uses no container.
+func (s *Source) requestedImage(ctx context.Context, p *messages.Processor, language string) (build.Image, error) {
+	if !p.GetUseContainer() {
+		return build.Image{}, nil
+	}
+	return s.host.FindImage(ctx, imageOf(p, language))
+}
+
 // imageOf returns the image name that a processor requests.
 func imageOf(p *messages.Processor, language string) string {
 	name, version := p.GetContainerImage(), p.GetContainerVersion()

@@ -232,6 +232,10 @@ func TestTheImagesPythonParsesItsCode(t *testing.T) {
 	if e, err := s.Prepare(t.Context(), p, nil); err != nil || !strings.Contains(e.Manifest, `"f"`) {
 		t.Errorf("got the manifest %s, %v", e.Manifest, err)
 	}
+	p.ResolvedCommit = ""
+	if _, err := s.changeBetween(t.Context(), p, p); err != nil {
+		t.Errorf("an update is not compared with the image's parser: %v", err)
+	}
 	log := docker.log()
 	if strings.Count(log, "run --rm") != 1 || !strings.Contains(log, " --network none ") || !strings.Contains(log, " --cap-drop ALL ") || strings.Contains(log, " --user 0:0 ") {
 		t.Errorf("the parser did not run once, without privileges: %s", log)

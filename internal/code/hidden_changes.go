@@ -95,7 +95,11 @@ func (s *Source) changeBetween(ctx context.Context, old, fresh *messages.Process
 	if err != nil {
 		return nil, err
 	}
-	c.parser, err = s.parserOf(ctx, fresh, c.module)
+	image, err := s.requestedImage(ctx, fresh, c.module.Language) // its resolved commit is still the old one
+	if err != nil {
+		return nil, err
+	}
+	c.parser, err = s.parserIn(ctx, fresh, image, c.module)
 	return c, err
 }
 

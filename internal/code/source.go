@@ -131,11 +131,9 @@ func (s *Source) Inspect(ctx context.Context, p *messages.Processor) (string, []
 	if err := checkBuild(p, found); err != nil {
 		return "", nil, err
 	}
-	var image build.Image
-	if p.GetUseContainer() {
-		if image, err = s.host.FindImage(ctx, imageOf(p, found.Language)); err != nil {
-			return "", nil, err
-		}
+	image, err := s.requestedImage(ctx, p, found.Language)
+	if err != nil {
+		return "", nil, err
 	}
 	if p.GetApp() != "" { // its workers report the functions
 		return messages.PinnedCommitIn(image.Reference, commit, p.GetOverrides()), nil, s.checkAppOverrides(ctx, p, image, found)
