@@ -202,13 +202,13 @@ func TestProcessorWithAMemoryLimitDoesNotFit(t *testing.T) {
 	})
 }
 
-func TestHandlersDoNotGetTheProcessorsVariables(t *testing.T) {
+func TestHandlersHaveOnlyTheVariablesOfTheProcess(t *testing.T) {
 	t.Parallel()
 	const Getenv = flow.Socket[string, string]("t.getenv")
 	n := start(t, serverConfig(t), flow.HandleTask(Getenv, func(_ context.Context, name string) (string, error) { return os.Getenv(name), nil }))
-	flowcli(t, n.Address(), "update", "processor", "shop", "--env", "SHOP_MODE=test")
-	contains(t, must(admin(t, n.Address()).Get(t.Context(), messages.Kind_KIND_PROCESSOR, "shop")).Object.GetProcessor().Env, "SHOP_MODE=test")
-	equal(t, must(Getenv.Run(t.Context(), n.Client, "SHOP_MODE")), "")
+	_, err := admin(t, n.Address()).Update(t.Context(), &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: "shop", Fields: []string{"processor.env"},
+		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Env: []string{"SHOP_MODE=test"}}}}})
+	contains(t, err, "does not receive them")
 	call := must(Getenv.Enqueue(t.Context(), n.Client, "PATH"))
 	equal(t, must(call.Result(t.Context())), os.Getenv("PATH"))
 	contains(t, must(admin(t, n.Address()).GetCall(t.Context(), string(call.ID()), false)).Owner, "shop")
