@@ -231,7 +231,8 @@ class Activation {
       if ((owners ??= privateObjects(this.instance)).has(value)) (this.owned ??= new WeakSet()).add(value);
       return !owners.has(value);
     };
-    if ((this.isDue || known.sharing.has(this.method)) && ![...reachable(left)].some(isShared)) known.moduleObjects = moduleObjects(this.actor);
+    if ((this.isDue || known.sharing.has(this.method) || !known.isScanned) && ![...reachable(left)].some(isShared))
+      Object.assign(known, { moduleObjects: moduleObjects(this.actor), isScanned: true });
     const merger = new Merger(isShared);
     for (const name of names) {
       state[name] = merger.merge(left[name] instanceof WeakRef ? left[name].deref() : left[name], state[name]);

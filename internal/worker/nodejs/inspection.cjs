@@ -64,6 +64,7 @@ class ActorClass {
   hasHidden = false;
   /** @type {WeakSet<object>} */
   moduleObjects = new WeakSet();
+  isScanned = false; // moduleObjects has been filled
   /** The methods that have put one of moduleObjects into a state. @type {Set<string>} */
   sharing = new Set();
 
