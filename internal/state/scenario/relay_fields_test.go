@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -26,13 +27,13 @@ var relayRules = map[relayRule]string{
 	carried: "socket name owner size tracking parent taskparent flowparent trace step replaces hops priority policy tags run_tags arguments mailbox_key",
 	lost:    "plug routing_key tick catch_up",
 	own: `id received seq content relay_of asked blocking kind not_before deadline_at scope shares_deadline hides_tags keyed_by_run_tags
-		lastupdated events state large held leader waiting cause awaits input max_retries`,
+		lastupdated events state large held leader waiting cause awaits input max_retries written`,
 	later: `paused permit retry_at ticket group needed_version unprepared_on shared_limit limit_key limit_queue started session slot commit node
 		attempt affinity charge after limit_attempt run_ahead appended left_home turn_offered claim_refused cost_ignored has_log has_artifacts
 		items set_tags progress workflow tries crashes lost snoozes last_error stalled misfit misfit_tag tried_version stalls method_missing
 		overdue has_result has_output finished error resolve_key seen_state seen_entries retained_bytes result output log artifacts
-		joined rerun again repaired_as`,
-	excluded: "parents arrivals reminder same_commit",
+		joined rerun again repaired_as paused_by_parent`,
+	excluded: "parents arrivals reminder same_commit plugs_of",
 }
 
 func TestEachFieldOfACallDeclaresWhetherARelayCarriesIt(t *testing.T) {
@@ -50,7 +51,7 @@ func TestEachFieldOfACallDeclaresWhetherARelayCarriesIt(t *testing.T) {
 	s := newStory(t, "submit Cart.checkout as=sender args=joe", "submit Cart.add as=a args=ben delay=1h priority=3 tags=(k=v) run_tags.pairs=(r=1) "+
 		"policy.retries=7 parent=@sender taskparent=@sender flowparent=@sender tracking=@sender replaces=@sender trace=0123456789abcdef01234567",
 		"suspend sender", "call Cart.add args=ben delay=1h", "set-schedule Cart.add nightly interval=1m args=ben",
-		"update processor shop shards=3", "advance 61s")
+		"advance 1s", "update processor shop shards=3", "advance 61s")
 	all, isCompared := s.calls(), map[protoreflect.Name]bool{}
 	for _, leader := range all {
 		i := slices.IndexFunc(all, func(c *messages.Call) bool { return slices.Equal(c.Id, leader.RelayOf) })
@@ -63,6 +64,9 @@ func TestEachFieldOfACallDeclaresWhetherARelayCarriesIt(t *testing.T) {
 				t.Errorf("%s is %v in a follower and %v in its leader, but its rule is: %s", f.Name(), value, leader.ProtoReflect().Get(f), rule)
 			}
 			isCompared[f.Name()] = true
+		}
+		if got, want := lineage.Written(leader), lineage.Written(all[i]); got != want {
+			t.Errorf("a leader's arguments were written at %d, but its follower's at %d", got, want)
 		}
 		if got, want := leader.Step.GetRequest(), all[i].Step.GetRequest(); got != want { // only the leader has the step's commit
 			t.Errorf("a leader is request %d, but its follower is request %d", got, want)

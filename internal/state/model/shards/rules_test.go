@@ -61,7 +61,7 @@ var (
 	}
 	processorSettingRules = rules{
 		same: "retries retrydelay no_retry after_retries on_stall timelimit deadline builtin_echo",
-		whole: `gitrepo branch gittag commit upload module modulepath edition overrides app app_options app_prefix app_queue prune manage_sockets public_hooks
+		whole: `gitrepo branch gittag commit module modulepath edition overrides app app_options app_prefix app_queue prune manage_sockets public_hooks
 			canary external wait_for_code mixed_methods requirements build python env secrets secret_files build_secrets privileges apart
 			min_slots force_min weight call_cpus idle memory cputime max_calls lost_after hostname requested_partition shards needs resources
 			scheduler strategy prefer lock description icon endpoint hasapi password uistate perworker ignoreresult use_container

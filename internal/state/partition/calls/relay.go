@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
@@ -77,6 +78,9 @@ func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 		Tracking: rec.Tracking, Parent: rec.Parent, Taskparent: rec.Taskparent, Flowparent: rec.Flowparent,
 		Trace: rec.Trace, NotBefore: rec.NotBefore, Tags: rec.Tags, RunTags: rec.RunTags, Policy: rec.Policy, Replaces: rec.Replaces, Written: rec.Written,
 	}}
+	if ctx.Partition.Level >= messages.Level080 && rec.Received < ctx.Now { // the code may have changed since
+		m.Call.Written = lineage.Written(rec.Call)
+	}
 	if k.Config.Kind.Durable() {
 		m.Accepted = cmp.Or(inbox.Inbox(rec.Seq).Reader(ctx.Tx).Accepted, rec.Received)
 	}
