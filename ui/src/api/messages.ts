@@ -3169,6 +3169,7 @@ export interface Recording {
   recordsPatches?: boolean;
   tags?: string[];
   runTags?: string[];
+  salt?: string;
 }
 
 export interface GetRecordedProcessorRequest {
