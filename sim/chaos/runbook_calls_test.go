@@ -30,7 +30,7 @@ func callsWait(o *operator) {
 	hasWords(o.T, o.through("explain processor"), "-w lets no more than 1 run")
 	o.through("--weight")
 	o.finishes(waiting, "1")
-	o.omit("doctor", "it describes external nodes")
+	o.omit("doctor", "it describes missing nodes")
 }
 
 func callKillsItsNode(o *operator) {
