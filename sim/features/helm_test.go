@@ -414,7 +414,11 @@ func TestHelmChartStartsANetworkThatScalesFromZero(t *testing.T) {
 	asAdmin("flowcli spawn -g " + repository + " -m pyfi.processors.sample --scheduler train --resource fpga=1 -w auto --no-wait")
 	demandIs("cpu 1/2;fpga 1/2;memory 0/4294967296;")
 	pool := r.all("Deployment")[1].Spec.Template.Spec
-	if pool.Grace != 115 || len(pool.Volumes) != 2 || pool.Volumes[1].Secret.Name != "flow-join-train" {
+	secrets := ""
+	for _, v := range pool.Volumes {
+		secrets += v.Secret.Name
+	}
+	if pool.Grace != 115 || secrets != "flow-join-train" {
 		t.Errorf("want a grace period of 115 s and no secret except the join token, got %+v", pool)
 	}
 	r.start("flow-pool-train-1", pool)

@@ -4,9 +4,11 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/elasticcode/flow/client/credentials"
 	"github.com/elasticcode/flow/internal/discovery"
 )
 
@@ -31,11 +33,15 @@ func (c *CLI) here() ([]string, error) {
 const localDialTimeout = 2 * time.Second
 
 // dialerFor returns how to connect to an address, or nil for the usual way. It connects from loopback to a
-// node that was found on another address of this machine. If that address is a container engine's bridge, the
+// node of this user on another address of this machine. If that address is a container engine's bridge, the
 // engine would otherwise masquerade the connection, and the node could not be sure of its user.
 func (c *CLI) dialerFor(address string) func(ctx context.Context, network, address string) (net.Conn, error) {
-	node, err := netip.ParseAddrPort(address)
-	if err != nil || c.API != "" || c.Getenv("FLOW_API") != "" || node.Addr().IsLoopback() || !node.Addr().Is4() {
+	address = credentials.Host(address)
+	if node, err := netip.ParseAddrPort(address); err != nil || node.Addr().IsLoopback() || !node.Addr().Is4() {
+		return nil
+	}
+	live, _ := c.LocalNodes() // on error, the node counts as remote
+	if !slices.ContainsFunc(live, func(e discovery.Entry) bool { return e.API == address }) {
 		return nil
 	}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
