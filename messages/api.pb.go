@@ -19788,7 +19788,9 @@ type ClassShards struct {
 	// follow when it ends, also after the move has finished. The caller must be allowed to list actors.
 	HeldBack []string `protobuf:"bytes,4,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
 	// During a move, the time since any reachable shard last took a step, in milliseconds.
-	Idle          int64 `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"`
+	Idle int64 `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"`
+	// The partitions that lack disk space, so that actors wait to move there.
+	LowSpace      []uint32 `protobuf:"varint,6,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -19856,6 +19858,13 @@ func (x *ClassShards) GetIdle() int64 {
 		return x.Idle
 	}
 	return 0
+}
+
+func (x *ClassShards) GetLowSpace() []uint32 {
+	if x != nil {
+		return x.LowSpace
+	}
+	return nil
 }
 
 // Where a socket's calls go if its processor has shards.
@@ -25013,14 +25022,15 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"open_calls\x18\a \x01(\x03R\topenCalls\x12\x1c\n" +
 	"\tcompleted\x18\b \x01(\x03R\tcompleted\x12\x14\n" +
-	"\x05bytes\x18\t \x01(\x03R\x05bytes\"\x8d\x01\n" +
+	"\x05bytes\x18\t \x01(\x03R\x05bytes\"\xaa\x01\n" +
 	"\vClassShards\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x16\n" +
 	"\x06actors\x18\x02 \x03(\x03R\x06actors\x12\x1f\n" +
 	"\vmoving_from\x18\x03 \x03(\rR\n" +
 	"movingFrom\x12\x1b\n" +
 	"\theld_back\x18\x04 \x03(\tR\bheldBack\x12\x12\n" +
-	"\x04idle\x18\x05 \x01(\x03R\x04idle\"h\n" +
+	"\x04idle\x18\x05 \x01(\x03R\x04idle\x12\x1b\n" +
+	"\tlow_space\x18\x06 \x03(\rR\blowSpace\"h\n" +
 	"\fSocketShards\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x19\n" +
 	"\bwhy_home\x18\x02 \x01(\tR\awhyHome\x12%\n" +

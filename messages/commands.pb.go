@@ -9019,6 +9019,8 @@ type ConfigureClass struct {
 	Route         *Route                 `protobuf:"bytes,4,opt,name=route,proto3" json:"route,omitempty"`                        // unset: the processor was deleted
 	Senders       uint32                 `protobuf:"varint,5,opt,name=senders,proto3" json:"senders,omitempty"`                   // during a move, the number of partitions that send a marker; otherwise 0
 	MarkerOf      uint32                 `protobuf:"varint,6,opt,name=marker_of,json=markerOf,proto3" json:"marker_of,omitempty"` // the partition that sends no more calls under an earlier route; 0: the model
+	Removals      uint32                 `protobuf:"varint,7,opt,name=removals,proto3" json:"removals,omitempty"`                 // from the model: as in ClassRoute
+	LowSpace      bool                   `protobuf:"varint,8,opt,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"` // in a marker: as in SetLowSpace
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9095,6 +9097,20 @@ func (x *ConfigureClass) GetMarkerOf() uint32 {
 	return 0
 }
 
+func (x *ConfigureClass) GetRemovals() uint32 {
+	if x != nil {
+		return x.Removals
+	}
+	return 0
+}
+
+func (x *ConfigureClass) GetLowSpace() bool {
+	if x != nil {
+		return x.LowSpace
+	}
+	return false
+}
+
 // MoveActors is one step of a former owner. Only the IDs and versions of busy and released actors are set.
 type MoveActors struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9106,6 +9122,8 @@ type MoveActors struct {
 	Released      []*MovedActor          `protobuf:"bytes,6,rep,name=released,proto3" json:"released,omitempty"`     // the sender has no copy of these
 	Finished      uint32                 `protobuf:"varint,7,opt,name=finished,proto3" json:"finished,omitempty"`    // the version of the route for which it has sent or reported all actors
 	Deadlocked    [][]byte               `protobuf:"bytes,8,rep,name=deadlocked,proto3" json:"deadlocked,omitempty"` // held calls for which their actors' running calls are waiting
+	Removals      uint32                 `protobuf:"varint,9,opt,name=removals,proto3" json:"removals,omitempty"`    // as in the sender's ClassMove
+	Releases      uint64                 `protobuf:"varint,10,opt,name=releases,proto3" json:"releases,omitempty"`   // the sender's ClassMove.released_to for the receiver; 0: unchanged
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9196,6 +9214,20 @@ func (x *MoveActors) GetDeadlocked() [][]byte {
 	return nil
 }
 
+func (x *MoveActors) GetRemovals() uint32 {
+	if x != nil {
+		return x.Removals
+	}
+	return 0
+}
+
+func (x *MoveActors) GetReleases() uint64 {
+	if x != nil {
+		return x.Releases
+	}
+	return 0
+}
+
 // MovedActor is an actor on its way to another shard.
 type MovedActor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9205,6 +9237,7 @@ type MovedActor struct {
 	Active        int64                  `protobuf:"varint,4,opt,name=active,proto3" json:"active,omitempty"` // when its last call ended, in microseconds; 0: it does not expire
 	Paused        bool                   `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
 	Continues     bool                   `protobuf:"varint,6,opt,name=continues,proto3" json:"continues,omitempty"` // data has only more entries of its maps
+	Feed          *MovedFeed             `protobuf:"bytes,7,opt,name=feed,proto3" json:"feed,omitempty"`            // from Level080 on, the first piece always has one, which may be empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9281,6 +9314,311 @@ func (x *MovedActor) GetContinues() bool {
 	return false
 }
 
+func (x *MovedActor) GetFeed() *MovedFeed {
+	if x != nil {
+		return x.Feed
+	}
+	return nil
+}
+
+// MovedFeed is some of the notifications of a moving actor.
+type MovedFeed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stay          *Stay                  `protobuf:"bytes,1,opt,name=stay,proto3" json:"stay,omitempty"`        // during which the stream was created
+	Created       uint64                 `protobuf:"varint,2,opt,name=created,proto3" json:"created,omitempty"` // the stream's number in that stay
+	First         uint64                 `protobuf:"varint,3,opt,name=first,proto3" json:"first,omitempty"`     // the index of the first of these notifications
+	Notifications [][]byte               `protobuf:"bytes,4,rep,name=notifications,proto3" json:"notifications,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MovedFeed) Reset() {
+	*x = MovedFeed{}
+	mi := &file_messages_commands_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MovedFeed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MovedFeed) ProtoMessage() {}
+
+func (x *MovedFeed) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MovedFeed.ProtoReflect.Descriptor instead.
+func (*MovedFeed) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *MovedFeed) GetStay() *Stay {
+	if x != nil {
+		return x.Stay
+	}
+	return nil
+}
+
+func (x *MovedFeed) GetCreated() uint64 {
+	if x != nil {
+		return x.Created
+	}
+	return 0
+}
+
+func (x *MovedFeed) GetFirst() uint64 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *MovedFeed) GetNotifications() [][]byte {
+	if x != nil {
+		return x.Notifications
+	}
+	return nil
+}
+
+// Stay is a period that an actor spends in one shard.
+type Stay struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Arrived       uint32                 `protobuf:"varint,2,opt,name=arrived,proto3" json:"arrived,omitempty"` // the number of the class's routes before it; it orders an actor's stays
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stay) Reset() {
+	*x = Stay{}
+	mi := &file_messages_commands_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stay) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stay) ProtoMessage() {}
+
+func (x *Stay) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stay.ProtoReflect.Descriptor instead.
+func (*Stay) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *Stay) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *Stay) GetArrived() uint32 {
+	if x != nil {
+		return x.Arrived
+	}
+	return 0
+}
+
+// SetLowSpace says whether a voter of a partition has reached its disk's reserve. Moves to that partition then
+// wait. Its leader proposes the command, and it passes that on to the other shards. It needs Level080.
+type SetLowSpace struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	On            bool                   `protobuf:"varint,2,opt,name=on,proto3" json:"on,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetLowSpace) Reset() {
+	*x = SetLowSpace{}
+	mi := &file_messages_commands_proto_msgTypes[82]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetLowSpace) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetLowSpace) ProtoMessage() {}
+
+func (x *SetLowSpace) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[82]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetLowSpace.ProtoReflect.Descriptor instead.
+func (*SetLowSpace) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+}
+
+func (x *SetLowSpace) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *SetLowSpace) GetOn() bool {
+	if x != nil {
+		return x.On
+	}
+	return false
+}
+
+// FindCycle follows a chain of waiting calls to the next partition. It needs Level080.
+type FindCycle struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          []*Waiter              `protobuf:"bytes,1,rep,name=path,proto3" json:"path,omitempty"`            // each waits for the next
+	Budget        uint32                 `protobuf:"varint,2,opt,name=budget,proto3" json:"budget,omitempty"`       // in the first lap: how many branches the search may still have; 0 in the second
+	Confirmed     uint32                 `protobuf:"varint,3,opt,name=confirmed,proto3" json:"confirmed,omitempty"` // in the second lap: how many waits of the cycle still exist
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindCycle) Reset() {
+	*x = FindCycle{}
+	mi := &file_messages_commands_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindCycle) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindCycle) ProtoMessage() {}
+
+func (x *FindCycle) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindCycle.ProtoReflect.Descriptor instead.
+func (*FindCycle) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *FindCycle) GetPath() []*Waiter {
+	if x != nil {
+		return x.Path
+	}
+	return nil
+}
+
+func (x *FindCycle) GetBudget() uint32 {
+	if x != nil {
+		return x.Budget
+	}
+	return 0
+}
+
+func (x *FindCycle) GetConfirmed() uint32 {
+	if x != nil {
+		return x.Confirmed
+	}
+	return 0
+}
+
+// Waiter is a call whose waits a partition knows in part. That need not be the call's own partition.
+type Waiter struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Partition     uint32                 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	NeedsKey      bool                   `protobuf:"varint,3,opt,name=needs_key,json=needsKey,proto3" json:"needs_key,omitempty"` // it waits for a key or an actor, so it can fail with deadlock
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Waiter) Reset() {
+	*x = Waiter{}
+	mi := &file_messages_commands_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Waiter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Waiter) ProtoMessage() {}
+
+func (x *Waiter) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Waiter.ProtoReflect.Descriptor instead.
+func (*Waiter) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *Waiter) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Waiter) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *Waiter) GetNeedsKey() bool {
+	if x != nil {
+		return x.NeedsKey
+	}
+	return false
+}
+
 // WantActor asks a former owner for an actor, because a call waits for it.
 type WantActor struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -9299,7 +9637,7 @@ type WantActor struct {
 
 func (x *WantActor) Reset() {
 	*x = WantActor{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9311,7 +9649,7 @@ func (x *WantActor) String() string {
 func (*WantActor) ProtoMessage() {}
 
 func (x *WantActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9324,7 +9662,7 @@ func (x *WantActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantActor.ProtoReflect.Descriptor instead.
 func (*WantActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *WantActor) GetProcessor() string {
@@ -9396,7 +9734,7 @@ type FinishMove struct {
 
 func (x *FinishMove) Reset() {
 	*x = FinishMove{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9408,7 +9746,7 @@ func (x *FinishMove) String() string {
 func (*FinishMove) ProtoMessage() {}
 
 func (x *FinishMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9421,7 +9759,7 @@ func (x *FinishMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishMove.ProtoReflect.Descriptor instead.
 func (*FinishMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *FinishMove) GetProcessor() string {
@@ -9471,7 +9809,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9483,7 +9821,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9496,7 +9834,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Schedule) GetCron() string {
@@ -9593,7 +9931,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9605,7 +9943,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9618,7 +9956,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -9738,7 +10076,7 @@ type TickPeriod struct {
 
 func (x *TickPeriod) Reset() {
 	*x = TickPeriod{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9750,7 +10088,7 @@ func (x *TickPeriod) String() string {
 func (*TickPeriod) ProtoMessage() {}
 
 func (x *TickPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9763,7 +10101,7 @@ func (x *TickPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickPeriod.ProtoReflect.Descriptor instead.
 func (*TickPeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TickPeriod) GetFirst() int64 {
@@ -9793,7 +10131,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9805,7 +10143,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9818,7 +10156,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -9861,7 +10199,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9873,7 +10211,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9886,7 +10224,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -9980,7 +10318,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9992,7 +10330,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10005,7 +10343,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -10154,7 +10492,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10166,7 +10504,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10179,7 +10517,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -10230,7 +10568,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10242,7 +10580,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10255,7 +10593,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -10362,7 +10700,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10374,7 +10712,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10387,7 +10725,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -10428,7 +10766,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10440,7 +10778,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10453,7 +10791,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -10527,7 +10865,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10539,7 +10877,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10552,7 +10890,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -10612,7 +10950,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10624,7 +10962,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10637,7 +10975,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -10695,7 +11033,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10707,7 +11045,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10720,7 +11058,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -10766,7 +11104,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10778,7 +11116,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10791,7 +11129,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -10847,7 +11185,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10859,7 +11197,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10872,7 +11210,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -10956,7 +11294,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10968,7 +11306,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10981,7 +11319,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -11059,7 +11397,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11071,7 +11409,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11084,7 +11422,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -11113,7 +11451,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11125,7 +11463,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11138,7 +11476,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -11171,7 +11509,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11183,7 +11521,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11196,7 +11534,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -11258,7 +11596,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11270,7 +11608,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11283,7 +11621,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -11312,7 +11650,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11324,7 +11662,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11337,7 +11675,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Ingest) GetSource() string {
@@ -11414,7 +11752,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11426,7 +11764,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11439,7 +11777,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -11515,7 +11853,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11527,7 +11865,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11540,7 +11878,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -11560,7 +11898,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11572,7 +11910,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11585,7 +11923,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -11604,7 +11942,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11616,7 +11954,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11629,7 +11967,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -11655,7 +11993,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11667,7 +12005,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11680,7 +12018,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -11729,7 +12067,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11741,7 +12079,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11754,7 +12092,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -11782,7 +12120,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11794,7 +12132,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11807,7 +12145,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -11844,7 +12182,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11856,7 +12194,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11869,7 +12207,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -11958,7 +12296,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11970,7 +12308,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11983,7 +12321,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -12047,7 +12385,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12059,7 +12397,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12072,7 +12410,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -12152,7 +12490,7 @@ type RewriteActors struct {
 
 func (x *RewriteActors) Reset() {
 	*x = RewriteActors{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12164,7 +12502,7 @@ func (x *RewriteActors) String() string {
 func (*RewriteActors) ProtoMessage() {}
 
 func (x *RewriteActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12177,7 +12515,7 @@ func (x *RewriteActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActors.ProtoReflect.Descriptor instead.
 func (*RewriteActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RewriteActors) GetProcessor() string {
@@ -12224,7 +12562,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12236,7 +12574,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12249,7 +12587,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -12315,7 +12653,7 @@ type IndexLoader struct {
 
 func (x *IndexLoader) Reset() {
 	*x = IndexLoader{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12327,7 +12665,7 @@ func (x *IndexLoader) String() string {
 func (*IndexLoader) ProtoMessage() {}
 
 func (x *IndexLoader) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12340,7 +12678,7 @@ func (x *IndexLoader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
 func (*IndexLoader) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *IndexLoader) GetCommit() string {
@@ -12390,7 +12728,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12402,7 +12740,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12415,7 +12753,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -12443,7 +12781,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12455,7 +12793,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12468,7 +12806,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -12512,7 +12850,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12524,7 +12862,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12537,7 +12875,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -12614,7 +12952,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12626,7 +12964,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12639,7 +12977,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -12673,7 +13011,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12685,7 +13023,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12698,7 +13036,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -12769,7 +13107,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12781,7 +13119,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12794,7 +13132,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -12817,13 +13155,14 @@ type RemoveClass struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
 	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
+	Removals      uint32                 `protobuf:"varint,3,opt,name=removals,proto3" json:"removals,omitempty"` // as in ClassRoute, including this one; 0 if the class has never left home
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12835,7 +13174,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12848,7 +13187,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -12863,6 +13202,13 @@ func (x *RemoveClass) GetClass() string {
 		return x.Class
 	}
 	return ""
+}
+
+func (x *RemoveClass) GetRemovals() uint32 {
+	if x != nil {
+		return x.Removals
+	}
+	return 0
 }
 
 // Changes are committed together with the end of an attempt. A plain method's changes count only
@@ -12904,7 +13250,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12916,7 +13262,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12929,7 +13275,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Changes) GetBase() string {
@@ -13133,7 +13479,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13145,7 +13491,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13158,7 +13504,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -13192,7 +13538,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13204,7 +13550,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13217,7 +13563,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -13241,7 +13587,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13253,7 +13599,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13266,7 +13612,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -13380,7 +13726,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13392,7 +13738,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13405,7 +13751,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -13629,13 +13975,14 @@ type SendCall struct {
 	RelayOf       []byte                 `protobuf:"bytes,911,opt,name=relay_of,json=relayOf,proto3" json:"relay_of,omitempty"` // as in Call
 	Hops          uint32                 `protobuf:"varint,912,opt,name=hops,proto3" json:"hops,omitempty"`                     // with relay_of: as in Call
 	Accepted      int64                  `protobuf:"varint,913,opt,name=accepted,proto3" json:"accepted,omitempty"`             // with relay_of: when the first call was accepted, in microseconds
+	Repetition    *Repetition            `protobuf:"bytes,930,opt,name=repetition,proto3" json:"repetition,omitempty"`          // with relay_of: set if the call is a rerun
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13647,7 +13994,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13660,7 +14007,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -13712,6 +14059,13 @@ func (x *SendCall) GetAccepted() int64 {
 	return 0
 }
 
+func (x *SendCall) GetRepetition() *Repetition {
+	if x != nil {
+		return x.Repetition
+	}
+	return nil
+}
+
 // AppendItems commits items and a checkpoint of a running attempt, which keeps its lease. The reply is
 // Completed, with stale set if the lease has ended. While an ITEM plug's target is full, the command
 // is rejected with EXHAUSTED and must be sent again.
@@ -13730,7 +14084,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13742,7 +14096,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13755,7 +14109,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -13854,7 +14208,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13866,7 +14220,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13879,7 +14233,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -14054,7 +14408,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14066,7 +14420,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14079,7 +14433,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -14240,7 +14594,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14252,7 +14606,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14265,7 +14619,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -14396,7 +14750,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14408,7 +14762,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14421,7 +14775,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -14487,7 +14841,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14499,7 +14853,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14512,7 +14866,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -14560,7 +14914,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14572,7 +14926,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14585,7 +14939,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -14610,7 +14964,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14622,7 +14976,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14635,7 +14989,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -14680,6 +15034,570 @@ func (x *RerunCall) GetAskAgain() bool {
 	return false
 }
 
+// Repetition is what a rerun inherits from its original, apart from the entries of the journal.
+type Repetition struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Note           string                 `protobuf:"bytes,1,opt,name=note,proto3" json:"note,omitempty"`  // of the call's first event
+	Tick           int64                  `protobuf:"varint,2,opt,name=tick,proto3" json:"tick,omitempty"` // this and the next four are as in Call
+	CatchUp        bool                   `protobuf:"varint,3,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
+	HidesTags      bool                   `protobuf:"varint,4,opt,name=hides_tags,json=hidesTags,proto3" json:"hides_tags,omitempty"`
+	KeyedByRunTags bool                   `protobuf:"varint,5,opt,name=keyed_by_run_tags,json=keyedByRunTags,proto3" json:"keyed_by_run_tags,omitempty"`
+	SameCommit     string                 `protobuf:"bytes,6,opt,name=same_commit,json=sameCommit,proto3" json:"same_commit,omitempty"`
+	Kind           FunctionKind           `protobuf:"varint,7,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"` // of the original
+	Head           *CopiedHead            `protobuf:"bytes,8,opt,name=head,proto3" json:"head,omitempty"`                            // unset if the original has no journal
+	Accepted       int64                  `protobuf:"varint,9,opt,name=accepted,proto3" json:"accepted,omitempty"`                   // when the original was accepted, in microseconds
+	Pieces         uint32                 `protobuf:"varint,10,opt,name=pieces,proto3" json:"pieces,omitempty"`                      // the number of JournalPiece messages that precede the call
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Repetition) Reset() {
+	*x = Repetition{}
+	mi := &file_messages_commands_proto_msgTypes[142]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Repetition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Repetition) ProtoMessage() {}
+
+func (x *Repetition) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[142]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
+func (*Repetition) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+}
+
+func (x *Repetition) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
+func (x *Repetition) GetTick() int64 {
+	if x != nil {
+		return x.Tick
+	}
+	return 0
+}
+
+func (x *Repetition) GetCatchUp() bool {
+	if x != nil {
+		return x.CatchUp
+	}
+	return false
+}
+
+func (x *Repetition) GetHidesTags() bool {
+	if x != nil {
+		return x.HidesTags
+	}
+	return false
+}
+
+func (x *Repetition) GetKeyedByRunTags() bool {
+	if x != nil {
+		return x.KeyedByRunTags
+	}
+	return false
+}
+
+func (x *Repetition) GetSameCommit() string {
+	if x != nil {
+		return x.SameCommit
+	}
+	return ""
+}
+
+func (x *Repetition) GetKind() FunctionKind {
+	if x != nil {
+		return x.Kind
+	}
+	return FunctionKind_FUNCTION_PLAIN
+}
+
+func (x *Repetition) GetHead() *CopiedHead {
+	if x != nil {
+		return x.Head
+	}
+	return nil
+}
+
+func (x *Repetition) GetAccepted() int64 {
+	if x != nil {
+		return x.Accepted
+	}
+	return 0
+}
+
+func (x *Repetition) GetPieces() uint32 {
+	if x != nil {
+		return x.Pieces
+	}
+	return 0
+}
+
+// CopiedHead is the part of a journal's head that does not follow from its entries.
+type CopiedHead struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RerunOf       []byte                 `protobuf:"bytes,1,opt,name=rerun_of,json=rerunOf,proto3" json:"rerun_of,omitempty"`
+	Round         uint32                 `protobuf:"varint,2,opt,name=round,proto3" json:"round,omitempty"`
+	Seed          []byte                 `protobuf:"bytes,3,opt,name=seed,proto3" json:"seed,omitempty"`
+	Runtime       string                 `protobuf:"bytes,4,opt,name=runtime,proto3" json:"runtime,omitempty"`
+	Version       uint32                 `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"`
+	Code          *Code                  `protobuf:"bytes,6,opt,name=code,proto3" json:"code,omitempty"` // to pin; unset: the current code
+	AskAgain      bool                   `protobuf:"varint,7,opt,name=ask_again,json=askAgain,proto3" json:"ask_again,omitempty"`
+	RepairKey     string                 `protobuf:"bytes,8,opt,name=repair_key,json=repairKey,proto3" json:"repair_key,omitempty"`
+	Recorders     []*CopiedRecorder      `protobuf:"bytes,9,rep,name=recorders,proto3" json:"recorders,omitempty"`
+	Salt          []byte                 `protobuf:"bytes,10,opt,name=salt,proto3" json:"salt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopiedHead) Reset() {
+	*x = CopiedHead{}
+	mi := &file_messages_commands_proto_msgTypes[143]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopiedHead) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopiedHead) ProtoMessage() {}
+
+func (x *CopiedHead) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[143]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopiedHead.ProtoReflect.Descriptor instead.
+func (*CopiedHead) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+}
+
+func (x *CopiedHead) GetRerunOf() []byte {
+	if x != nil {
+		return x.RerunOf
+	}
+	return nil
+}
+
+func (x *CopiedHead) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *CopiedHead) GetSeed() []byte {
+	if x != nil {
+		return x.Seed
+	}
+	return nil
+}
+
+func (x *CopiedHead) GetRuntime() string {
+	if x != nil {
+		return x.Runtime
+	}
+	return ""
+}
+
+func (x *CopiedHead) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *CopiedHead) GetCode() *Code {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
+func (x *CopiedHead) GetAskAgain() bool {
+	if x != nil {
+		return x.AskAgain
+	}
+	return false
+}
+
+func (x *CopiedHead) GetRepairKey() string {
+	if x != nil {
+		return x.RepairKey
+	}
+	return ""
+}
+
+func (x *CopiedHead) GetRecorders() []*CopiedRecorder {
+	if x != nil {
+		return x.Recorders
+	}
+	return nil
+}
+
+func (x *CopiedHead) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
+	}
+	return nil
+}
+
+// CopiedRecorder is the ID that a function saw as its own, up to a turn.
+type CopiedRecorder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Through       uint32                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopiedRecorder) Reset() {
+	*x = CopiedRecorder{}
+	mi := &file_messages_commands_proto_msgTypes[144]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopiedRecorder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopiedRecorder) ProtoMessage() {}
+
+func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[144]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopiedRecorder.ProtoReflect.Descriptor instead.
+func (*CopiedRecorder) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+}
+
+func (x *CopiedRecorder) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *CopiedRecorder) GetThrough() uint32 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+// CopiedEntry is one write to a rerun's journal or inbox. Exactly one field is set.
+type CopiedEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Arguments     *Arguments             `protobuf:"bytes,1,opt,name=arguments,proto3" json:"arguments,omitempty"` // of a round after the first
+	Input         *TurnInput             `protobuf:"bytes,2,opt,name=input,proto3" json:"input,omitempty"`
+	Turn          *Turn                  `protobuf:"bytes,3,opt,name=turn,proto3" json:"turn,omitempty"` // without its inputs, which precede it
+	Unread        *TurnInput             `protobuf:"bytes,4,opt,name=unread,proto3" json:"unread,omitempty"`
+	Position      *CopiedPosition        `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopiedEntry) Reset() {
+	*x = CopiedEntry{}
+	mi := &file_messages_commands_proto_msgTypes[145]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopiedEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopiedEntry) ProtoMessage() {}
+
+func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[145]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopiedEntry.ProtoReflect.Descriptor instead.
+func (*CopiedEntry) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+}
+
+func (x *CopiedEntry) GetArguments() *Arguments {
+	if x != nil {
+		return x.Arguments
+	}
+	return nil
+}
+
+func (x *CopiedEntry) GetInput() *TurnInput {
+	if x != nil {
+		return x.Input
+	}
+	return nil
+}
+
+func (x *CopiedEntry) GetTurn() *Turn {
+	if x != nil {
+		return x.Turn
+	}
+	return nil
+}
+
+func (x *CopiedEntry) GetUnread() *TurnInput {
+	if x != nil {
+		return x.Unread
+	}
+	return nil
+}
+
+func (x *CopiedEntry) GetPosition() *CopiedPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+// CopiedPosition says which of a topic's stored answers a relayed rerun has yet to receive.
+type CopiedPosition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         []byte                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	After         uint64                 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"` // the position at home of the last answer to skip
+	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"` // this and the next two are as in inbox.Position
+	Round         uint32                 `protobuf:"varint,4,opt,name=round,proto3" json:"round,omitempty"`
+	Turn          uint32                 `protobuf:"varint,5,opt,name=turn,proto3" json:"turn,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopiedPosition) Reset() {
+	*x = CopiedPosition{}
+	mi := &file_messages_commands_proto_msgTypes[146]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopiedPosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopiedPosition) ProtoMessage() {}
+
+func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[146]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopiedPosition.ProtoReflect.Descriptor instead.
+func (*CopiedPosition) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+}
+
+func (x *CopiedPosition) GetTopic() []byte {
+	if x != nil {
+		return x.Topic
+	}
+	return nil
+}
+
+func (x *CopiedPosition) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *CopiedPosition) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *CopiedPosition) GetRound() uint32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *CopiedPosition) GetTurn() uint32 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+// JournalPiece carries part of the journal of a relayed rerun, whose SendCall follows the last piece. It needs Level080.
+type JournalPiece struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          uint32                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`   // the sender's partition
+	Index         uint32                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"` // from 0
+	Entries       []*CopiedEntry         `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalPiece) Reset() {
+	*x = JournalPiece{}
+	mi := &file_messages_commands_proto_msgTypes[147]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalPiece) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalPiece) ProtoMessage() {}
+
+func (x *JournalPiece) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[147]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
+func (*JournalPiece) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+}
+
+func (x *JournalPiece) GetFrom() uint32 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *JournalPiece) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *JournalPiece) GetEntries() []*CopiedEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+// SetHeir tells the partition of an ended call that a rerun in another partition receives the call's answers, or
+// no longer does. It needs Level080.
+type SetHeir struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Call          []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	Heir          []byte                 `protobuf:"bytes,2,opt,name=heir,proto3" json:"heir,omitempty"`
+	Ended         bool                   `protobuf:"varint,3,opt,name=ended,proto3" json:"ended,omitempty"` // the heir has ended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetHeir) Reset() {
+	*x = SetHeir{}
+	mi := &file_messages_commands_proto_msgTypes[148]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetHeir) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetHeir) ProtoMessage() {}
+
+func (x *SetHeir) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[148]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetHeir.ProtoReflect.Descriptor instead.
+func (*SetHeir) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+}
+
+func (x *SetHeir) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *SetHeir) GetHeir() []byte {
+	if x != nil {
+		return x.Heir
+	}
+	return nil
+}
+
+func (x *SetHeir) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
 // RewindCall upgrades a durable call from an earlier turn. It needs LevelRewind. RewindRequest
 // describes the fields.
 type RewindCall struct {
@@ -14697,7 +15615,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14709,7 +15627,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14722,7 +15640,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -14794,7 +15712,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14806,7 +15724,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14819,7 +15737,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -14880,7 +15798,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14892,7 +15810,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14905,7 +15823,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -15010,7 +15928,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15022,7 +15940,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15035,7 +15953,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -15076,7 +15994,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15088,7 +16006,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15101,7 +16019,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -15173,7 +16091,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15185,7 +16103,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15198,7 +16116,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -15235,7 +16153,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15247,7 +16165,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15260,7 +16178,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -15303,7 +16221,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15315,7 +16233,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15328,7 +16246,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -15350,7 +16268,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15362,7 +16280,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15375,7 +16293,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -15410,7 +16328,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15422,7 +16340,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15435,7 +16353,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -15468,7 +16386,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15480,7 +16398,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15493,7 +16411,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -15557,7 +16475,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15569,7 +16487,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15582,7 +16500,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -15616,7 +16534,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15628,7 +16546,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15641,7 +16559,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -15662,7 +16580,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15674,7 +16592,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15687,7 +16605,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -15716,7 +16634,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15728,7 +16646,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15741,7 +16659,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -15776,7 +16694,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15788,7 +16706,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15801,7 +16719,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -15831,7 +16749,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15843,7 +16761,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15856,7 +16774,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -15927,7 +16845,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15939,7 +16857,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15952,7 +16870,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -16183,7 +17101,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16195,7 +17113,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16208,7 +17126,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -16237,7 +17155,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16249,7 +17167,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16262,7 +17180,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -16298,7 +17216,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16310,7 +17228,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16323,7 +17241,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -16362,7 +17280,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16374,7 +17292,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16387,7 +17305,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -16435,7 +17353,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16447,7 +17365,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16460,7 +17378,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -16481,7 +17399,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16493,7 +17411,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16506,7 +17424,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -16526,7 +17444,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16538,7 +17456,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16551,7 +17469,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -16570,7 +17488,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16582,7 +17500,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16595,7 +17513,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -16611,7 +17529,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16623,7 +17541,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16636,7 +17554,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Create) GetObject() *Object {
@@ -16682,7 +17600,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16694,7 +17612,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16707,7 +17625,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *By) GetUser() string {
@@ -16793,7 +17711,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16805,7 +17723,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16818,7 +17736,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Function) GetName() string {
@@ -16954,7 +17872,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16966,7 +17884,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16979,7 +17897,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Parameter) GetName() string {
@@ -17043,7 +17961,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17055,7 +17973,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17068,7 +17986,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Update) GetKind() Kind {
@@ -17197,7 +18115,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17209,7 +18127,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17222,7 +18140,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -17273,7 +18191,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17285,7 +18203,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17298,7 +18216,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -17333,7 +18251,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17345,7 +18263,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17358,7 +18276,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -17392,7 +18310,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17404,7 +18322,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17417,7 +18335,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -17486,7 +18404,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17498,7 +18416,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17511,7 +18429,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -17580,7 +18498,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17592,7 +18510,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17605,7 +18523,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -17665,7 +18583,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17677,7 +18595,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17690,7 +18608,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -17741,7 +18659,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17753,7 +18671,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17766,7 +18684,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -17808,7 +18726,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17820,7 +18738,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17833,7 +18751,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -17863,7 +18781,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17875,7 +18793,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17888,7 +18806,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -17934,7 +18852,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17946,7 +18864,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17959,7 +18877,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -18014,7 +18932,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18026,7 +18944,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18039,7 +18957,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -18061,7 +18979,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18073,7 +18991,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18086,7 +19004,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -18120,7 +19038,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18132,7 +19050,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18145,7 +19063,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -18166,7 +19084,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18178,7 +19096,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18191,7 +19109,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -18228,7 +19146,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18240,7 +19158,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18253,7 +19171,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -18288,7 +19206,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18300,7 +19218,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18313,7 +19231,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -18342,7 +19260,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18354,7 +19272,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18367,7 +19285,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -18395,7 +19313,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18407,7 +19325,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18420,7 +19338,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Point) GetX() int32 {
@@ -18452,7 +19370,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18464,7 +19382,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18477,7 +19395,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -18558,7 +19476,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18570,7 +19488,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18583,7 +19501,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Report) GetNode() string {
@@ -18649,7 +19567,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18661,7 +19579,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18674,7 +19592,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -18782,7 +19700,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18794,7 +19712,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18807,7 +19725,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -18856,7 +19774,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18868,7 +19786,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18881,7 +19799,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -18902,7 +19820,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18914,7 +19832,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18927,7 +19845,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -18948,7 +19866,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18960,7 +19878,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18973,7 +19891,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -18993,7 +19911,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19005,7 +19923,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19018,7 +19936,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -19042,7 +19960,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19054,7 +19972,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19067,7 +19985,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Replica) GetNode() string {
@@ -19118,7 +20036,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19130,7 +20048,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19143,7 +20061,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -19210,7 +20128,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19222,7 +20140,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19235,7 +20153,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -19347,7 +20265,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19359,7 +20277,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19372,7 +20290,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Location) GetPath() string {
@@ -19426,7 +20344,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19438,7 +20356,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19451,7 +20369,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -19632,7 +20550,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19644,7 +20562,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19657,7 +20575,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -19677,7 +20595,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19689,7 +20607,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19702,7 +20620,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -19728,7 +20646,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19740,7 +20658,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19753,7 +20671,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -19824,7 +20742,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19836,7 +20754,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19849,7 +20767,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -19891,7 +20809,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19903,7 +20821,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19916,7 +20834,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -19945,7 +20863,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19957,7 +20875,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19970,7 +20888,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Completed) GetStale() bool {
@@ -20014,7 +20932,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20026,7 +20944,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20039,7 +20957,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -20094,7 +21012,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20106,7 +21024,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20119,7 +21037,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -20222,7 +21140,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20234,7 +21152,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20247,7 +21165,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Start) GetSession() string {
@@ -20559,7 +21477,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20571,7 +21489,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20584,7 +21502,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -20636,7 +21554,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20648,7 +21566,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20661,7 +21579,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Abort) GetSession() string {
@@ -20713,7 +21631,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20725,7 +21643,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20738,7 +21656,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -20794,7 +21712,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20806,7 +21724,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20819,7 +21737,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -20897,7 +21815,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20909,7 +21827,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20922,7 +21840,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -20969,7 +21887,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20981,7 +21899,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20994,7 +21912,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -21034,7 +21952,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21046,7 +21964,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21059,7 +21977,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -21080,7 +21998,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21092,7 +22010,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21105,7 +22023,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -21133,7 +22051,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21145,7 +22063,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21158,7 +22076,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -21188,7 +22106,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21200,7 +22118,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21213,7 +22131,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -21245,7 +22163,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21257,7 +22175,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21270,7 +22188,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *MapInfo) GetName() string {
@@ -21317,7 +22235,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21329,7 +22247,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21342,7 +22260,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *MapRange) GetMap() string {
@@ -21407,7 +22325,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21419,7 +22337,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21432,7 +22350,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -21459,7 +22377,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21471,7 +22389,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21484,7 +22402,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -21504,7 +22422,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21516,7 +22434,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21529,7 +22447,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -21549,7 +22467,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21561,7 +22479,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21574,7 +22492,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -21593,7 +22511,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21605,7 +22523,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21618,7 +22536,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{237}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -21631,7 +22549,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21643,7 +22561,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21656,7 +22574,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -21685,7 +22603,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21697,7 +22615,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21710,7 +22628,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -21768,7 +22686,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21780,7 +22698,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21793,7 +22711,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *AppSocket) GetName() string {
@@ -21827,7 +22745,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21839,7 +22757,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21852,7 +22770,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -21896,7 +22814,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21908,7 +22826,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21921,7 +22839,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -21970,7 +22888,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21982,7 +22900,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21995,7 +22913,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -22072,7 +22990,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22084,7 +23002,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22097,7 +23015,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -22126,7 +23044,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22138,7 +23056,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22151,7 +23069,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -22171,7 +23089,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22183,7 +23101,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22196,7 +23114,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{234}
+	return file_messages_commands_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -22219,7 +23137,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22231,7 +23149,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22244,7 +23162,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{235}
+	return file_messages_commands_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -22287,7 +23205,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22299,7 +23217,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22312,7 +23230,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{236}
+	return file_messages_commands_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -23163,14 +24081,16 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
 	"partitions\x12\x16\n" +
-	"\x06widths\x18\x02 \x03(\rR\x06widths\"\xc9\x01\n" +
+	"\x06widths\x18\x02 \x03(\rR\x06widths\"\x82\x02\n" +
 	"\x0eConfigureClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x18\n" +
 	"\asockets\x18\x03 \x03(\tR\asockets\x12$\n" +
 	"\x05route\x18\x04 \x01(\v2\x0e.flow.v1.RouteR\x05route\x12\x18\n" +
 	"\asenders\x18\x05 \x01(\rR\asenders\x12\x1b\n" +
-	"\tmarker_of\x18\x06 \x01(\rR\bmarkerOf:\f\x8a\xb5\x18\b\b%\x10\x01\x18\x00 \x01\"\xa5\x02\n" +
+	"\tmarker_of\x18\x06 \x01(\rR\bmarkerOf\x12\x1a\n" +
+	"\bremovals\x18\a \x01(\rR\bremovals\x12\x1b\n" +
+	"\tlow_space\x18\b \x01(\bR\blowSpace:\f\x8a\xb5\x18\b\b%\x10\x01\x18\x00 \x01\"\xdd\x02\n" +
 	"\n" +
 	"MoveActors\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
@@ -23182,7 +24102,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bfinished\x18\a \x01(\rR\bfinished\x12\x1e\n" +
 	"\n" +
 	"deadlocked\x18\b \x03(\fR\n" +
-	"deadlocked:\f\x8a\xb5\x18\b\b&\x10\x01\x18\x00 \x00\"\xae\x01\n" +
+	"deadlocked\x12\x1a\n" +
+	"\bremovals\x18\t \x01(\rR\bremovals\x12\x1a\n" +
+	"\breleases\x18\n" +
+	" \x01(\x04R\breleases:\f\x8a\xb5\x18\b\b&\x10\x01\x18\x00 \x00\"\xd6\x01\n" +
 	"\n" +
 	"MovedActor\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12&\n" +
@@ -23190,7 +24113,27 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x03tag\x18\x03 \x01(\tR\x03tag\x12\x16\n" +
 	"\x06active\x18\x04 \x01(\x03R\x06active\x12\x16\n" +
 	"\x06paused\x18\x05 \x01(\bR\x06paused\x12\x1c\n" +
-	"\tcontinues\x18\x06 \x01(\bR\tcontinues\"\xde\x01\n" +
+	"\tcontinues\x18\x06 \x01(\bR\tcontinues\x12&\n" +
+	"\x04feed\x18\a \x01(\v2\x12.flow.v1.MovedFeedR\x04feed\"\x84\x01\n" +
+	"\tMovedFeed\x12!\n" +
+	"\x04stay\x18\x01 \x01(\v2\r.flow.v1.StayR\x04stay\x12\x18\n" +
+	"\acreated\x18\x02 \x01(\x04R\acreated\x12\x14\n" +
+	"\x05first\x18\x03 \x01(\x04R\x05first\x12$\n" +
+	"\rnotifications\x18\x04 \x03(\fR\rnotifications\">\n" +
+	"\x04Stay\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x18\n" +
+	"\aarrived\x18\x02 \x01(\rR\aarrived\"I\n" +
+	"\vSetLowSpace\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x0e\n" +
+	"\x02on\x18\x02 \x01(\bR\x02on:\f\x8a\xb5\x18\b\b@\x10\x01\x18\x00 \x01\"t\n" +
+	"\tFindCycle\x12#\n" +
+	"\x04path\x18\x01 \x03(\v2\x0f.flow.v1.WaiterR\x04path\x12\x16\n" +
+	"\x06budget\x18\x02 \x01(\rR\x06budget\x12\x1c\n" +
+	"\tconfirmed\x18\x03 \x01(\rR\tconfirmed:\f\x8a\xb5\x18\b\bB\x10\x01\x18\x00 \x01\"W\n" +
+	"\x06Waiter\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1b\n" +
+	"\tneeds_key\x18\x03 \x01(\bR\bneedsKey\"\xde\x01\n" +
 	"\tWantActor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x12\n" +
@@ -23504,10 +24447,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"_cost_rate\"W\n" +
 	"\vPruneLimits\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x1b\n" +
-	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xbb\x01\x10\x02\x18\x00 \x01\"O\n" +
+	"\x02by\x18\x1e \x01(\v2\v.flow.v1.ByR\x02by:\r\x8a\xb5\x18\t\b\xbb\x01\x10\x02\x18\x00 \x01\"k\n" +
 	"\vRemoveClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xda\a\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1a\n" +
+	"\bremovals\x18\x03 \x01(\rR\bremovals:\f\x8a\xb5\x18\b\b4\x10\x01\x18\x00 \x01\"\xda\a\n" +
 	"\aChanges\x12\x18\n" +
 	"\x04base\x18\xa2\x02 \x01(\tH\x00R\x04base\x88\x01\x01\x12\x1c\n" +
 	"\tload_time\x18\xa3\x02 \x01(\x03R\bloadTime\x12,\n" +
@@ -23585,7 +24529,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06shards\x18\x8e\a \x01(\fR\x06shards\x12\x15\n" +
 	"\x05match\x18\x98\a \x01(\tR\x05matchB\n" +
 	"\n" +
-	"\b_refusal\"\xe7\x01\n" +
+	"\b_refusal\"\x9d\x02\n" +
 	"\bSendCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -23593,7 +24537,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04code\x18\x8e\a \x01(\v2\r.flow.v1.CodeR\x04code\x12\x1a\n" +
 	"\brelay_of\x18\x8f\a \x01(\fR\arelayOf\x12\x13\n" +
 	"\x04hops\x18\x90\a \x01(\rR\x04hops\x12\x1b\n" +
-	"\baccepted\x18\x91\a \x01(\x03R\baccepted:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01\"\xc5\x01\n" +
+	"\baccepted\x18\x91\a \x01(\x03R\baccepted\x124\n" +
+	"\n" +
+	"repetition\x18\xa2\a \x01(\v2\x13.flow.v1.RepetitionR\n" +
+	"repetition:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01\"\xc5\x01\n" +
 	"\vAppendItems\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -23687,7 +24634,59 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tfrom_turn\x18\x03 \x01(\rR\bfromTurn\x12\x1b\n" +
 	"\tsame_code\x18\x04 \x01(\bR\bsameCode\x12\x1c\n" +
 	"\tsuccessor\x18\x05 \x01(\tR\tsuccessor\x12\x1c\n" +
-	"\task_again\x18\xbe\x06 \x01(\bR\baskAgain:\f\x8a\xb5\x18\b\b8\x10\x01\x18\x01 \x01\"\xbe\x01\n" +
+	"\task_again\x18\xbe\x06 \x01(\bR\baskAgain:\f\x8a\xb5\x18\b\b8\x10\x01\x18\x01 \x01\"\xc2\x02\n" +
+	"\n" +
+	"Repetition\x12\x12\n" +
+	"\x04note\x18\x01 \x01(\tR\x04note\x12\x12\n" +
+	"\x04tick\x18\x02 \x01(\x03R\x04tick\x12\x19\n" +
+	"\bcatch_up\x18\x03 \x01(\bR\acatchUp\x12\x1d\n" +
+	"\n" +
+	"hides_tags\x18\x04 \x01(\bR\thidesTags\x12)\n" +
+	"\x11keyed_by_run_tags\x18\x05 \x01(\bR\x0ekeyedByRunTags\x12\x1f\n" +
+	"\vsame_commit\x18\x06 \x01(\tR\n" +
+	"sameCommit\x12)\n" +
+	"\x04kind\x18\a \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12'\n" +
+	"\x04head\x18\b \x01(\v2\x13.flow.v1.CopiedHeadR\x04head\x12\x1a\n" +
+	"\baccepted\x18\t \x01(\x03R\baccepted\x12\x16\n" +
+	"\x06pieces\x18\n" +
+	" \x01(\rR\x06pieces\"\xaf\x02\n" +
+	"\n" +
+	"CopiedHead\x12\x19\n" +
+	"\brerun_of\x18\x01 \x01(\fR\arerunOf\x12\x14\n" +
+	"\x05round\x18\x02 \x01(\rR\x05round\x12\x12\n" +
+	"\x04seed\x18\x03 \x01(\fR\x04seed\x12\x18\n" +
+	"\aruntime\x18\x04 \x01(\tR\aruntime\x12\x18\n" +
+	"\aversion\x18\x05 \x01(\rR\aversion\x12!\n" +
+	"\x04code\x18\x06 \x01(\v2\r.flow.v1.CodeR\x04code\x12\x1b\n" +
+	"\task_again\x18\a \x01(\bR\baskAgain\x12\x1d\n" +
+	"\n" +
+	"repair_key\x18\b \x01(\tR\trepairKey\x125\n" +
+	"\trecorders\x18\t \x03(\v2\x17.flow.v1.CopiedRecorderR\trecorders\x12\x12\n" +
+	"\x04salt\x18\n" +
+	" \x01(\fR\x04salt\":\n" +
+	"\x0eCopiedRecorder\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x18\n" +
+	"\athrough\x18\x02 \x01(\rR\athrough\"\xed\x01\n" +
+	"\vCopiedEntry\x120\n" +
+	"\targuments\x18\x01 \x01(\v2\x12.flow.v1.ArgumentsR\targuments\x12(\n" +
+	"\x05input\x18\x02 \x01(\v2\x12.flow.v1.TurnInputR\x05input\x12!\n" +
+	"\x04turn\x18\x03 \x01(\v2\r.flow.v1.TurnR\x04turn\x12*\n" +
+	"\x06unread\x18\x04 \x01(\v2\x12.flow.v1.TurnInputR\x06unread\x123\n" +
+	"\bposition\x18\x05 \x01(\v2\x17.flow.v1.CopiedPositionR\bposition\"|\n" +
+	"\x0eCopiedPosition\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\fR\x05topic\x12\x14\n" +
+	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x14\n" +
+	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
+	"\x05round\x18\x04 \x01(\rR\x05round\x12\x12\n" +
+	"\x04turn\x18\x05 \x01(\rR\x04turn\"v\n" +
+	"\fJournalPiece\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\rR\x04from\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\rR\x05index\x12.\n" +
+	"\aentries\x18\x03 \x03(\v2\x14.flow.v1.CopiedEntryR\aentries:\f\x8a\xb5\x18\b\bA\x10\x01\x18\x00 \x01\"U\n" +
+	"\aSetHeir\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x12\n" +
+	"\x04heir\x18\x02 \x01(\fR\x04heir\x12\x14\n" +
+	"\x05ended\x18\x03 \x01(\bR\x05ended:\f\x8a\xb5\x18\b\bF\x10\x01\x18\x00 \x01\"\xbe\x01\n" +
 	"\n" +
 	"RewindCall\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x0e\n" +
@@ -24466,7 +25465,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 238)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 250)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -24562,190 +25561,202 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ConfigureClass)(nil),      // 91: flow.v1.ConfigureClass
 	(*MoveActors)(nil),          // 92: flow.v1.MoveActors
 	(*MovedActor)(nil),          // 93: flow.v1.MovedActor
-	(*WantActor)(nil),           // 94: flow.v1.WantActor
-	(*FinishMove)(nil),          // 95: flow.v1.FinishMove
-	(*Schedule)(nil),            // 96: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 97: flow.v1.ScheduleState
-	(*TickPeriod)(nil),          // 98: flow.v1.TickPeriod
-	(*Leap)(nil),                // 99: flow.v1.Leap
-	(*FireSchedule)(nil),        // 100: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 101: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 102: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 103: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 104: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 105: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 106: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 107: flow.v1.Backfill
-	(*Ticked)(nil),              // 108: flow.v1.Ticked
-	(*Retention)(nil),           // 109: flow.v1.Retention
-	(*PlugTo)(nil),              // 110: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 111: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 112: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 113: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 114: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 115: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 116: flow.v1.Ingest
-	(*IngestItem)(nil),          // 117: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 118: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 119: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 120: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 121: flow.v1.Deliver
-	(*Parcel)(nil),              // 122: flow.v1.Parcel
-	(*Delivered)(nil),           // 123: flow.v1.Delivered
-	(*KeyRules)(nil),            // 124: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 125: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 126: flow.v1.SetState
-	(*RewriteActors)(nil),       // 127: flow.v1.RewriteActors
-	(*DeclaredIndex)(nil),       // 128: flow.v1.DeclaredIndex
-	(*IndexLoader)(nil),         // 129: flow.v1.IndexLoader
-	(*ConfigureIndexes)(nil),    // 130: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 131: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 132: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 133: flow.v1.ConfigureLimits
-	(*OverrideLimit)(nil),       // 134: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 135: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 136: flow.v1.RemoveClass
-	(*Changes)(nil),             // 137: flow.v1.Changes
-	(*AskReply)(nil),            // 138: flow.v1.AskReply
-	(*JournalRef)(nil),          // 139: flow.v1.JournalRef
-	(*Reminder)(nil),            // 140: flow.v1.Reminder
-	(*Request)(nil),             // 141: flow.v1.Request
-	(*SendCall)(nil),            // 142: flow.v1.SendCall
-	(*AppendItems)(nil),         // 143: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 144: flow.v1.TurnInput
-	(*Turn)(nil),                // 145: flow.v1.Turn
-	(*TurnStart)(nil),           // 146: flow.v1.TurnStart
-	(*StepStart)(nil),           // 147: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 148: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 149: flow.v1.Orphan
-	(*RerunCall)(nil),           // 150: flow.v1.RerunCall
-	(*RewindCall)(nil),          // 151: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 152: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 153: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 154: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 155: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 156: flow.v1.RetryNow
-	(*Resolution)(nil),          // 157: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 158: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 159: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 160: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 161: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 162: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 163: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 164: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 165: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 166: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 167: flow.v1.Found
-	(*NodeInfo)(nil),            // 168: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 169: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 170: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 171: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 172: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 173: flow.v1.EndRepair
-	(*SetForming)(nil),          // 174: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 175: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 176: flow.v1.Rebalance
-	(*Create)(nil),              // 177: flow.v1.Create
-	(*By)(nil),                  // 178: flow.v1.By
-	(*Function)(nil),            // 179: flow.v1.Function
-	(*Parameter)(nil),           // 180: flow.v1.Parameter
-	(*Update)(nil),              // 181: flow.v1.Update
-	(*Delete)(nil),              // 182: flow.v1.Delete
-	(*StoreCommit)(nil),         // 183: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 184: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 185: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 186: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 187: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 188: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 189: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 190: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 191: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 192: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 193: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 194: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 195: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 196: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 197: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 198: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 199: flow.v1.SocketPlace
-	(*Point)(nil),               // 200: flow.v1.Point
-	(*ModelChange)(nil),         // 201: flow.v1.ModelChange
-	(*Report)(nil),              // 202: flow.v1.Report
-	(*DeploymentReport)(nil),    // 203: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 204: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 205: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 206: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 207: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 208: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 209: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 210: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 211: flow.v1.ErrorInfo
-	(*Location)(nil),            // 212: flow.v1.Location
-	(*Reply)(nil),               // 213: flow.v1.Reply
-	(*Replies)(nil),             // 214: flow.v1.Replies
-	(*ChunkPut)(nil),            // 215: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 216: flow.v1.Enqueued
-	(*Changed)(nil),             // 217: flow.v1.Changed
-	(*Deliveries)(nil),          // 218: flow.v1.Deliveries
-	(*Completed)(nil),           // 219: flow.v1.Completed
-	(*CallReply)(nil),           // 220: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 221: flow.v1.DeadLetter
-	(*Start)(nil),               // 222: flow.v1.Start
-	(*Spacing)(nil),             // 223: flow.v1.Spacing
-	(*Abort)(nil),               // 224: flow.v1.Abort
-	(*ImportActors)(nil),        // 225: flow.v1.ImportActors
-	(*ActorData)(nil),           // 226: flow.v1.ActorData
-	(*DueReminder)(nil),         // 227: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 228: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 229: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 230: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 231: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 232: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 233: flow.v1.MapInfo
-	(*MapRange)(nil),            // 234: flow.v1.MapRange
-	(*MapPage)(nil),             // 235: flow.v1.MapPage
-	(*Notified)(nil),            // 236: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 237: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 238: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 239: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 240: flow.v1.Ended
-	(*Manifest)(nil),            // 241: flow.v1.Manifest
-	(*AppSocket)(nil),           // 242: flow.v1.AppSocket
-	(*Progress)(nil),            // 243: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 244: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 245: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 246: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 247: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 248: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 249: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 250: flow.v1.LeaseBlobs
-	nil,                         // 251: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 252: flow.v1.FunctionKind
-	(*Code)(nil),                // 253: flow.v1.Code
-	(*ExternalCode)(nil),        // 254: flow.v1.ExternalCode
-	(*Object)(nil),              // 255: flow.v1.Object
-	(*Setting)(nil),             // 256: flow.v1.Setting
-	(*Webhook)(nil),             // 257: flow.v1.Webhook
-	(ArgumentKind)(0),           // 258: flow.v1.ArgumentKind
-	(Kind)(0),                   // 259: flow.v1.Kind
-	(*StoredCommit)(nil),        // 260: flow.v1.StoredCommit
-	(*Socket)(nil),              // 261: flow.v1.Socket
-	(*BuildProblem)(nil),        // 262: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 263: flow.v1.BackupStatus
+	(*MovedFeed)(nil),           // 94: flow.v1.MovedFeed
+	(*Stay)(nil),                // 95: flow.v1.Stay
+	(*SetLowSpace)(nil),         // 96: flow.v1.SetLowSpace
+	(*FindCycle)(nil),           // 97: flow.v1.FindCycle
+	(*Waiter)(nil),              // 98: flow.v1.Waiter
+	(*WantActor)(nil),           // 99: flow.v1.WantActor
+	(*FinishMove)(nil),          // 100: flow.v1.FinishMove
+	(*Schedule)(nil),            // 101: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 102: flow.v1.ScheduleState
+	(*TickPeriod)(nil),          // 103: flow.v1.TickPeriod
+	(*Leap)(nil),                // 104: flow.v1.Leap
+	(*FireSchedule)(nil),        // 105: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 106: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 107: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 108: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 109: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 110: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 111: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 112: flow.v1.Backfill
+	(*Ticked)(nil),              // 113: flow.v1.Ticked
+	(*Retention)(nil),           // 114: flow.v1.Retention
+	(*PlugTo)(nil),              // 115: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 116: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 117: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 118: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 119: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 120: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 121: flow.v1.Ingest
+	(*IngestItem)(nil),          // 122: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 123: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 124: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 125: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 126: flow.v1.Deliver
+	(*Parcel)(nil),              // 127: flow.v1.Parcel
+	(*Delivered)(nil),           // 128: flow.v1.Delivered
+	(*KeyRules)(nil),            // 129: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 130: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 131: flow.v1.SetState
+	(*RewriteActors)(nil),       // 132: flow.v1.RewriteActors
+	(*DeclaredIndex)(nil),       // 133: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),         // 134: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),    // 135: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 136: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),       // 137: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 138: flow.v1.ConfigureLimits
+	(*OverrideLimit)(nil),       // 139: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 140: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 141: flow.v1.RemoveClass
+	(*Changes)(nil),             // 142: flow.v1.Changes
+	(*AskReply)(nil),            // 143: flow.v1.AskReply
+	(*JournalRef)(nil),          // 144: flow.v1.JournalRef
+	(*Reminder)(nil),            // 145: flow.v1.Reminder
+	(*Request)(nil),             // 146: flow.v1.Request
+	(*SendCall)(nil),            // 147: flow.v1.SendCall
+	(*AppendItems)(nil),         // 148: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 149: flow.v1.TurnInput
+	(*Turn)(nil),                // 150: flow.v1.Turn
+	(*TurnStart)(nil),           // 151: flow.v1.TurnStart
+	(*StepStart)(nil),           // 152: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 153: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 154: flow.v1.Orphan
+	(*RerunCall)(nil),           // 155: flow.v1.RerunCall
+	(*Repetition)(nil),          // 156: flow.v1.Repetition
+	(*CopiedHead)(nil),          // 157: flow.v1.CopiedHead
+	(*CopiedRecorder)(nil),      // 158: flow.v1.CopiedRecorder
+	(*CopiedEntry)(nil),         // 159: flow.v1.CopiedEntry
+	(*CopiedPosition)(nil),      // 160: flow.v1.CopiedPosition
+	(*JournalPiece)(nil),        // 161: flow.v1.JournalPiece
+	(*SetHeir)(nil),             // 162: flow.v1.SetHeir
+	(*RewindCall)(nil),          // 163: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 164: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 165: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 166: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 167: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 168: flow.v1.RetryNow
+	(*Resolution)(nil),          // 169: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 170: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 171: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 172: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 173: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 174: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 175: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 176: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 177: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 178: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 179: flow.v1.Found
+	(*NodeInfo)(nil),            // 180: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 181: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 182: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 183: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 184: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 185: flow.v1.EndRepair
+	(*SetForming)(nil),          // 186: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 187: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 188: flow.v1.Rebalance
+	(*Create)(nil),              // 189: flow.v1.Create
+	(*By)(nil),                  // 190: flow.v1.By
+	(*Function)(nil),            // 191: flow.v1.Function
+	(*Parameter)(nil),           // 192: flow.v1.Parameter
+	(*Update)(nil),              // 193: flow.v1.Update
+	(*Delete)(nil),              // 194: flow.v1.Delete
+	(*StoreCommit)(nil),         // 195: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 196: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 197: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 198: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 199: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),         // 200: flow.v1.ValuePeriod
+	(*ValueChange)(nil),         // 201: flow.v1.ValueChange
+	(*StagedSettings)(nil),      // 202: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 203: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 204: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 205: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 206: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 207: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 208: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 209: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 210: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 211: flow.v1.SocketPlace
+	(*Point)(nil),               // 212: flow.v1.Point
+	(*ModelChange)(nil),         // 213: flow.v1.ModelChange
+	(*Report)(nil),              // 214: flow.v1.Report
+	(*DeploymentReport)(nil),    // 215: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 216: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 217: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),   // 218: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),        // 219: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 220: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 221: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 222: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 223: flow.v1.ErrorInfo
+	(*Location)(nil),            // 224: flow.v1.Location
+	(*Reply)(nil),               // 225: flow.v1.Reply
+	(*Replies)(nil),             // 226: flow.v1.Replies
+	(*ChunkPut)(nil),            // 227: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 228: flow.v1.Enqueued
+	(*Changed)(nil),             // 229: flow.v1.Changed
+	(*Deliveries)(nil),          // 230: flow.v1.Deliveries
+	(*Completed)(nil),           // 231: flow.v1.Completed
+	(*CallReply)(nil),           // 232: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 233: flow.v1.DeadLetter
+	(*Start)(nil),               // 234: flow.v1.Start
+	(*Spacing)(nil),             // 235: flow.v1.Spacing
+	(*Abort)(nil),               // 236: flow.v1.Abort
+	(*ImportActors)(nil),        // 237: flow.v1.ImportActors
+	(*ActorData)(nil),           // 238: flow.v1.ActorData
+	(*DueReminder)(nil),         // 239: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 240: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 241: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 242: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 243: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 244: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 245: flow.v1.MapInfo
+	(*MapRange)(nil),            // 246: flow.v1.MapRange
+	(*MapPage)(nil),             // 247: flow.v1.MapPage
+	(*Notified)(nil),            // 248: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 249: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 250: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 251: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 252: flow.v1.Ended
+	(*Manifest)(nil),            // 253: flow.v1.Manifest
+	(*AppSocket)(nil),           // 254: flow.v1.AppSocket
+	(*Progress)(nil),            // 255: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 256: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 257: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 258: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 259: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 260: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 261: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 262: flow.v1.LeaseBlobs
+	nil,                         // 263: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 264: flow.v1.FunctionKind
+	(*Code)(nil),                // 265: flow.v1.Code
+	(*ExternalCode)(nil),        // 266: flow.v1.ExternalCode
+	(*Object)(nil),              // 267: flow.v1.Object
+	(*Setting)(nil),             // 268: flow.v1.Setting
+	(*Webhook)(nil),             // 269: flow.v1.Webhook
+	(ArgumentKind)(0),           // 270: flow.v1.ArgumentKind
+	(Kind)(0),                   // 271: flow.v1.Kind
+	(*StoredCommit)(nil),        // 272: flow.v1.StoredCommit
+	(*Socket)(nil),              // 273: flow.v1.Socket
+	(*BuildProblem)(nil),        // 274: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 275: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	21,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	252, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	264, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	25,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	20,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
 	0,   // 8: flow.v1.Call.state:type_name -> flow.v1.CallState
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
 	19,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
-	243, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	255, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	16,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
 	16,  // 13: flow.v1.Call.error:type_name -> flow.v1.Failure
 	14,  // 14: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
@@ -24765,7 +25776,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 28: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
 	0,   // 29: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
 	30,  // 30: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
-	109, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	114, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	33,  // 32: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	14,  // 33: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	20,  // 34: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
@@ -24787,13 +25798,13 @@ var file_messages_commands_proto_depIdxs = []int32{
 	21,  // 50: flow.v1.Ask.step:type_name -> flow.v1.Step
 	49,  // 51: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
 	28,  // 52: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
-	109, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	144, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	114, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
+	149, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
 	28,  // 55: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	218, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	230, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
 	28,  // 57: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
 	21,  // 58: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	253, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	265, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
 	21,  // 60: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 61: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
 	16,  // 62: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
@@ -24802,210 +25813,224 @@ var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 65: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
 	25,  // 66: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
 	20,  // 67: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	122, // 68: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	127, // 68: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	5,   // 69: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
 	71,  // 70: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	6,   // 71: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	16,  // 72: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	15,  // 73: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	137, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	142, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
 	74,  // 75: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	243, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	255, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	73,  // 77: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	253, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	265, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	85,  // 79: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	83,  // 80: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	82,  // 81: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	188, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	200, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
 	84,  // 83: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	84,  // 84: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	253, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	110, // 86: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	111, // 87: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	180, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	109, // 89: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	96,  // 90: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	252, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	124, // 92: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	265, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	115, // 86: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	116, // 87: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	192, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	114, // 89: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	101, // 90: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	264, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	129, // 92: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	90,  // 93: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
 	90,  // 94: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
 	93,  // 95: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
 	93,  // 96: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
 	93,  // 97: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	226, // 98: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
-	96,  // 99: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	99,  // 100: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	98,  // 101: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 102: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	102, // 103: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	98,  // 104: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 105: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	101, // 106: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	105, // 107: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	102, // 108: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	101, // 109: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	211, // 110: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	114, // 111: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	117, // 112: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	28,  // 113: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	65,  // 114: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	36,  // 115: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	117, // 116: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	122, // 117: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	129, // 118: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	128, // 119: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	178, // 120: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	132, // 121: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	178, // 122: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	141, // 123: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	140, // 124: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	231, // 125: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	26,  // 126: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 127: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	139, // 128: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	139, // 129: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	139, // 130: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	138, // 131: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	62,  // 132: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	139, // 133: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 134: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 135: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 136: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	25,  // 137: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 138: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	28,  // 139: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	21,  // 140: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	253, // 141: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	8,   // 142: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 143: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 144: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	144, // 145: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	141, // 146: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	62,  // 147: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	139, // 148: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	26,  // 149: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	145, // 150: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	145, // 151: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	147, // 152: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	252, // 153: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	148, // 154: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	20,  // 155: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	28,  // 156: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	154, // 157: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 158: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	152, // 159: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	162, // 160: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	178, // 161: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	168, // 162: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	251, // 163: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	254, // 164: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	254, // 165: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	168, // 166: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	255, // 167: flow.v1.Create.object:type_name -> flow.v1.Object
-	179, // 168: flow.v1.Create.functions:type_name -> flow.v1.Function
-	242, // 169: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	178, // 170: flow.v1.Create.by:type_name -> flow.v1.By
-	180, // 171: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	252, // 172: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	256, // 173: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	257, // 174: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	258, // 175: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	259, // 176: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	255, // 177: flow.v1.Update.object:type_name -> flow.v1.Object
-	179, // 178: flow.v1.Update.functions:type_name -> flow.v1.Function
-	242, // 179: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	178, // 180: flow.v1.Update.by:type_name -> flow.v1.By
-	190, // 181: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	259, // 182: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	178, // 183: flow.v1.Delete.by:type_name -> flow.v1.By
-	260, // 184: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	178, // 185: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	178, // 186: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	178, // 187: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	259, // 188: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	230, // 189: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	178, // 190: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	211, // 191: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	188, // 192: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	179, // 193: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	189, // 194: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	261, // 195: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	261, // 196: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	190, // 197: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	178, // 198: flow.v1.Rollback.by:type_name -> flow.v1.By
-	178, // 199: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	196, // 200: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	201, // 201: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	178, // 202: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	199, // 203: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	200, // 204: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	177, // 205: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	181, // 206: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	182, // 207: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	203, // 208: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	255, // 209: flow.v1.Report.workers:type_name -> flow.v1.Object
-	241, // 210: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	262, // 211: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	241, // 212: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	209, // 213: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	263, // 214: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	209, // 215: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 216: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	212, // 217: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 218: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	211, // 219: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	216, // 220: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	217, // 221: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	219, // 222: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	220, // 223: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	214, // 224: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	215, // 225: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	229, // 226: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	108, // 227: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	246, // 228: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	213, // 229: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 230: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	218, // 231: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	255, // 232: flow.v1.Changed.object:type_name -> flow.v1.Object
-	218, // 233: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	255, // 234: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 235: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 236: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	152, // 237: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	155, // 238: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 239: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 240: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 241: flow.v1.Start.again:type_name -> flow.v1.Again
-	253, // 242: flow.v1.Start.code:type_name -> flow.v1.Code
-	252, // 243: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	146, // 244: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	233, // 245: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	20,  // 246: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	223, // 247: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	189, // 248: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	226, // 249: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	227, // 250: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	231, // 251: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 252: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	228, // 253: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	232, // 254: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	232, // 255: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	97,  // 256: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 257: flow.v1.Ended.call:type_name -> flow.v1.Call
-	179, // 258: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	242, // 259: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	241, // 260: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	261, // 261: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	244, // 262: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	244, // 263: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	245, // 264: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	245, // 265: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	245, // 266: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	267, // [267:267] is the sub-list for method output_type
-	267, // [267:267] is the sub-list for method input_type
-	267, // [267:267] is the sub-list for extension type_name
-	267, // [267:267] is the sub-list for extension extendee
-	0,   // [0:267] is the sub-list for field type_name
+	238, // 98: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	94,  // 99: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
+	95,  // 100: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
+	98,  // 101: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
+	101, // 102: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	104, // 103: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	103, // 104: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 105: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	107, // 106: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	103, // 107: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 108: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	106, // 109: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	110, // 110: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	107, // 111: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	106, // 112: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	223, // 113: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	119, // 114: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	122, // 115: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	28,  // 116: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	65,  // 117: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	36,  // 118: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	122, // 119: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	127, // 120: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	134, // 121: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	133, // 122: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	190, // 123: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	137, // 124: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	190, // 125: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	146, // 126: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	145, // 127: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	243, // 128: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	26,  // 129: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 130: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	144, // 131: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	144, // 132: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	144, // 133: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	143, // 134: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	62,  // 135: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	144, // 136: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 137: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 138: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 139: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	25,  // 140: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 141: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	28,  // 142: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	21,  // 143: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	265, // 144: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	156, // 145: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	8,   // 146: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 147: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 148: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	149, // 149: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	146, // 150: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	62,  // 151: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	144, // 152: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	26,  // 153: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	150, // 154: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	150, // 155: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	152, // 156: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	264, // 157: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	153, // 158: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	20,  // 159: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	28,  // 160: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	264, // 161: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	157, // 162: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	265, // 163: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	158, // 164: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 165: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	149, // 166: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	150, // 167: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	149, // 168: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	160, // 169: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	159, // 170: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	166, // 171: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 172: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	164, // 173: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	174, // 174: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	190, // 175: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	180, // 176: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	263, // 177: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	266, // 178: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	266, // 179: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	180, // 180: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	267, // 181: flow.v1.Create.object:type_name -> flow.v1.Object
+	191, // 182: flow.v1.Create.functions:type_name -> flow.v1.Function
+	254, // 183: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	190, // 184: flow.v1.Create.by:type_name -> flow.v1.By
+	192, // 185: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	264, // 186: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	268, // 187: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	269, // 188: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	270, // 189: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	271, // 190: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	267, // 191: flow.v1.Update.object:type_name -> flow.v1.Object
+	191, // 192: flow.v1.Update.functions:type_name -> flow.v1.Function
+	254, // 193: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	190, // 194: flow.v1.Update.by:type_name -> flow.v1.By
+	202, // 195: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	271, // 196: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	190, // 197: flow.v1.Delete.by:type_name -> flow.v1.By
+	272, // 198: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	190, // 199: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	190, // 200: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	190, // 201: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	271, // 202: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	242, // 203: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	190, // 204: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	223, // 205: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	200, // 206: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	191, // 207: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	201, // 208: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	273, // 209: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	273, // 210: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	202, // 211: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	190, // 212: flow.v1.Rollback.by:type_name -> flow.v1.By
+	190, // 213: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	208, // 214: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	213, // 215: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	190, // 216: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	211, // 217: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	212, // 218: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	189, // 219: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	193, // 220: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	194, // 221: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	215, // 222: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	267, // 223: flow.v1.Report.workers:type_name -> flow.v1.Object
+	253, // 224: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	274, // 225: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	253, // 226: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	221, // 227: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	275, // 228: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	221, // 229: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 230: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	224, // 231: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 232: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	223, // 233: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	228, // 234: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	229, // 235: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	231, // 236: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	232, // 237: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	226, // 238: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	227, // 239: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	241, // 240: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	113, // 241: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	258, // 242: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	225, // 243: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 244: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	230, // 245: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	267, // 246: flow.v1.Changed.object:type_name -> flow.v1.Object
+	230, // 247: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	267, // 248: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 249: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 250: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	164, // 251: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	167, // 252: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 253: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 254: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 255: flow.v1.Start.again:type_name -> flow.v1.Again
+	265, // 256: flow.v1.Start.code:type_name -> flow.v1.Code
+	264, // 257: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	151, // 258: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	245, // 259: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	20,  // 260: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	235, // 261: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	201, // 262: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	238, // 263: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	239, // 264: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	243, // 265: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 266: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	240, // 267: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	244, // 268: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	244, // 269: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	102, // 270: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 271: flow.v1.Ended.call:type_name -> flow.v1.Call
+	191, // 272: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	254, // 273: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	253, // 274: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	273, // 275: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	256, // 276: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	256, // 277: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	257, // 278: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	257, // 279: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	257, // 280: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	281, // [281:281] is the sub-list for method output_type
+	281, // [281:281] is the sub-list for method input_type
+	281, // [281:281] is the sub-list for extension type_name
+	281, // [281:281] is the sub-list for extension extendee
+	0,   // [0:281] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -25020,23 +26045,23 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[47].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[59].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[75].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[89].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[110].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[111].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[112].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[120].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[123].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[127].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[187].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[115].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[116].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[117].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[125].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[128].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[132].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[199].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[199].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[211].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -25054,7 +26079,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   238,
+			NumMessages:   250,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

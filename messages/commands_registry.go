@@ -63,9 +63,13 @@ const (
 	CommandIngest              CommandType = 61
 	CommandForwardIngested     CommandType = 62
 	CommandRemoveSource        CommandType = 63
+	CommandSetLowSpace         CommandType = 64
+	CommandJournalPiece        CommandType = 65
+	CommandFindCycle           CommandType = 66
 	CommandAsk                 CommandType = 67
 	CommandAnswerSocket        CommandType = 68
 	CommandUndelivered         CommandType = 69
+	CommandSetHeir             CommandType = 70
 	CommandTransferSchedules   CommandType = 73
 	CommandChangeSchedule      CommandType = 74
 	CommandFireSchedules       CommandType = 75
@@ -190,9 +194,13 @@ var commands = [...]description{
 	CommandIngest:              {make: func() proto.Message { return new(Ingest) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandForwardIngested:     {make: func() proto.Message { return new(ForwardIngested) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRemoveSource:        {make: func() proto.Message { return new(RemoveSource) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandSetLowSpace:         {make: func() proto.Message { return new(SetLowSpace) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandJournalPiece:        {make: func() proto.Message { return new(JournalPiece) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandFindCycle:           {make: func() proto.Message { return new(FindCycle) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandAsk:                 {make: func() proto.Message { return new(Ask) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandAnswerSocket:        {make: func() proto.Message { return new(AnswerSocket) }, group: CommandGroup_PARTITION, brings: true, repeatable: true},
 	CommandUndelivered:         {make: func() proto.Message { return new(Undelivered) }, group: CommandGroup_PARTITION, brings: false, repeatable: false},
+	CommandSetHeir:             {make: func() proto.Message { return new(SetHeir) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandTransferSchedules:   {make: func() proto.Message { return new(TransferSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandChangeSchedule:      {make: func() proto.Message { return new(ChangeSchedule) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandFireSchedules:       {make: func() proto.Message { return new(FireSchedules) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -376,12 +384,20 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandForwardIngested, true
 	case *RemoveSource:
 		return CommandRemoveSource, true
+	case *SetLowSpace:
+		return CommandSetLowSpace, true
+	case *JournalPiece:
+		return CommandJournalPiece, true
+	case *FindCycle:
+		return CommandFindCycle, true
 	case *Ask:
 		return CommandAsk, true
 	case *AnswerSocket:
 		return CommandAnswerSocket, true
 	case *Undelivered:
 		return CommandUndelivered, true
+	case *SetHeir:
+		return CommandSetHeir, true
 	case *TransferSchedules:
 		return CommandTransferSchedules, true
 	case *ChangeSchedule:

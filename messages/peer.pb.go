@@ -3175,6 +3175,7 @@ type QueryResponse struct {
 	AppliedFrom    uint64                 `protobuf:"varint,921,opt,name=applied_from,json=appliedFrom,proto3" json:"applied_from,omitempty"` // the number of the last applied message of that partition's outbox
 	Move           *ShardMove             `protobuf:"bytes,915,opt,name=move,proto3" json:"move,omitempty"`                                   // also with a list of actors or mailboxes, if the class has a route
 	Positions      [][]byte               `protobuf:"bytes,916,rep,name=positions,proto3" json:"positions,omitempty"`                         // with an index lookup that has move: the position of each actor in the index
+	Stay           *Stay                  `protobuf:"bytes,930,opt,name=stay,proto3" json:"stay,omitempty"`                                   // to which the offsets of the notifications belong; from Level080 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3548,6 +3549,13 @@ func (x *QueryResponse) GetMove() *ShardMove {
 func (x *QueryResponse) GetPositions() [][]byte {
 	if x != nil {
 		return x.Positions
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetStay() *Stay {
+	if x != nil {
+		return x.Stay
 	}
 	return nil
 }
@@ -8126,12 +8134,15 @@ func (x *OpenReadQuery) GetRange() *MapRange {
 
 // NotificationsQuery reads an actor's notifications. It waits only if it has a timeout.
 type NotificationsQuery struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
-	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`         // without the processor
-	ActorId       string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
-	Offset        string                 `protobuf:"bytes,4,opt,name=offset,proto3" json:"offset,omitempty"` // the remaining fields are as in WatchActorRequest
-	Timeout       int64                  `protobuf:"varint,5,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Processor string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class     string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`         // without the processor
+	ActorId   string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	Offset    string                 `protobuf:"bytes,4,opt,name=offset,proto3" json:"offset,omitempty"` // the remaining fields are as in WatchActorRequest
+	Timeout   int64                  `protobuf:"varint,5,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	// The remaining fields are for an actor that may have moved, from Level080 on.
+	Stay          *Stay `protobuf:"bytes,6,opt,name=stay,proto3" json:"stay,omitempty"`      // to which the offset belongs; unset: the current one
+	Former        bool  `protobuf:"varint,7,opt,name=former,proto3" json:"former,omitempty"` // the actor has left: only fail if it was deleted here after the offset
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8199,6 +8210,20 @@ func (x *NotificationsQuery) GetTimeout() int64 {
 		return x.Timeout
 	}
 	return 0
+}
+
+func (x *NotificationsQuery) GetStay() *Stay {
+	if x != nil {
+		return x.Stay
+	}
+	return nil
+}
+
+func (x *NotificationsQuery) GetFormer() bool {
+	if x != nil {
+		return x.Former
+	}
+	return false
 }
 
 // ActorsQuery requests one actor with its state and reminders, or a page of a class.
@@ -10207,6 +10232,7 @@ type ClassRoute struct {
 	Widths        []uint32               `protobuf:"varint,3,rep,packed,name=widths,proto3" json:"widths,omitempty"`         // as in Route
 	Senders       uint32                 `protobuf:"varint,4,opt,name=senders,proto3" json:"senders,omitempty"`              // as in ConfigureClass, for the latest move
 	Unfinished    []uint32               `protobuf:"varint,5,rep,packed,name=unfinished,proto3" json:"unfinished,omitempty"` // the former owners that have not sent FinishMove yet
+	Removals      uint32                 `protobuf:"varint,6,opt,name=removals,proto3" json:"removals,omitempty"`            // how often the class was removed after it had left home; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10276,6 +10302,13 @@ func (x *ClassRoute) GetUnfinished() []uint32 {
 	return nil
 }
 
+func (x *ClassRoute) GetRemovals() uint32 {
+	if x != nil {
+		return x.Removals
+	}
+	return 0
+}
+
 // ClassMove is what a partition stores about the route of a class. A set of partitions has the bit N-1 for
 // partition N.
 type ClassMove struct {
@@ -10299,9 +10332,14 @@ type ClassMove struct {
 	Barrier      []*Deliveries `protobuf:"bytes,16,rep,name=barrier,proto3" json:"barrier,omitempty"`                                     // the next step waits until these messages are acknowledged
 	LastUnqueued *string       `protobuf:"bytes,20,opt,name=last_unqueued,json=lastUnqueued,proto3,oneof" json:"last_unqueued,omitempty"` // where the next round continues in the queue of leaving actors
 	// These fields are for a recovery and for diagnosis.
-	SentTo        map[uint32]uint64 `protobuf:"bytes,17,rep,name=sent_to,json=sentTo,proto3" json:"sent_to,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`                   // the parts of sent, by partition
-	ReceivedFrom  map[uint32]uint64 `protobuf:"bytes,18,rep,name=received_from,json=receivedFrom,proto3" json:"received_from,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // the parts of received
-	Advanced      int64             `protobuf:"varint,19,opt,name=advanced,proto3" json:"advanced,omitempty"`                                                                                                        // when the route was adopted or the last step was taken, in microseconds
+	SentTo       map[uint32]uint64 `protobuf:"bytes,17,rep,name=sent_to,json=sentTo,proto3" json:"sent_to,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`                   // the parts of sent, by partition
+	ReceivedFrom map[uint32]uint64 `protobuf:"bytes,18,rep,name=received_from,json=receivedFrom,proto3" json:"received_from,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // the parts of received
+	Advanced     int64             `protobuf:"varint,19,opt,name=advanced,proto3" json:"advanced,omitempty"`                                                                                                        // when the route was adopted or the last step was taken, in microseconds
+	// The remaining fields exist from Level080 on.
+	Large         []*LargeActor     `protobuf:"bytes,21,rep,name=large,proto3" json:"large,omitempty"`                                                                                                               // frozen actors that take turns to send a piece beside the round
+	Removals      uint32            `protobuf:"varint,22,opt,name=removals,proto3" json:"removals,omitempty"`                                                                                                        // as in ClassRoute
+	ReleasedTo    map[uint32]uint64 `protobuf:"bytes,23,rep,name=released_to,json=releasedTo,proto3" json:"released_to,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`       // how often it has released actors to each partition
+	ReleasedFrom  map[uint32]uint64 `protobuf:"bytes,24,rep,name=released_from,json=releasedFrom,proto3" json:"released_from,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // each partition's released_to for this one, as last received
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10476,6 +10514,111 @@ func (x *ClassMove) GetAdvanced() int64 {
 	return 0
 }
 
+func (x *ClassMove) GetLarge() []*LargeActor {
+	if x != nil {
+		return x.Large
+	}
+	return nil
+}
+
+func (x *ClassMove) GetRemovals() uint32 {
+	if x != nil {
+		return x.Removals
+	}
+	return 0
+}
+
+func (x *ClassMove) GetReleasedTo() map[uint32]uint64 {
+	if x != nil {
+		return x.ReleasedTo
+	}
+	return nil
+}
+
+func (x *ClassMove) GetReleasedFrom() map[uint32]uint64 {
+	if x != nil {
+		return x.ReleasedFrom
+	}
+	return nil
+}
+
+// LargeActor is the progress of an actor that needs several messages.
+type LargeActor struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Actor            *MovedActor            `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"`                          // as in ClassMove.round
+	Begun            bool                   `protobuf:"varint,2,opt,name=begun,proto3" json:"begun,omitempty"`                         // its state has been sent
+	NextEntry        []byte                 `protobuf:"bytes,3,opt,name=next_entry,json=nextEntry,proto3" json:"next_entry,omitempty"` // where its maps continue; empty after the last entry
+	NextNotification uint64                 `protobuf:"varint,4,opt,name=next_notification,json=nextNotification,proto3" json:"next_notification,omitempty"`
+	Sent             bool                   `protobuf:"varint,5,opt,name=sent,proto3" json:"sent,omitempty"` // nothing remains
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *LargeActor) Reset() {
+	*x = LargeActor{}
+	mi := &file_messages_peer_proto_msgTypes[127]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LargeActor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LargeActor) ProtoMessage() {}
+
+func (x *LargeActor) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[127]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LargeActor.ProtoReflect.Descriptor instead.
+func (*LargeActor) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{127}
+}
+
+func (x *LargeActor) GetActor() *MovedActor {
+	if x != nil {
+		return x.Actor
+	}
+	return nil
+}
+
+func (x *LargeActor) GetBegun() bool {
+	if x != nil {
+		return x.Begun
+	}
+	return false
+}
+
+func (x *LargeActor) GetNextEntry() []byte {
+	if x != nil {
+		return x.NextEntry
+	}
+	return nil
+}
+
+func (x *LargeActor) GetNextNotification() uint64 {
+	if x != nil {
+		return x.NextNotification
+	}
+	return 0
+}
+
+func (x *LargeActor) GetSent() bool {
+	if x != nil {
+		return x.Sent
+	}
+	return false
+}
+
 // ActorTransit is what a partition stores about an actor that it awaits or must send on. Numbers are versions
 // of the class's route.
 type ActorTransit struct {
@@ -10487,13 +10630,14 @@ type ActorTransit struct {
 	Awaited       []uint32               `protobuf:"varint,5,rep,packed,name=awaited,proto3" json:"awaited,omitempty"`                        // the actor arrives under each of these routes; sorted
 	BusyAt        uint32                 `protobuf:"varint,6,opt,name=busy_at,json=busyAt,proto3" json:"busy_at,omitempty"`                   // the partition that has reported it as busy
 	Receiving     bool                   `protobuf:"varint,7,opt,name=receiving,proto3" json:"receiving,omitempty"`                           // its copy has arrived, but the former owner still has one
+	Wanted        bool                   `protobuf:"varint,8,opt,name=wanted,proto3" json:"wanted,omitempty"`                                 // a call waits for it at its next owner; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorTransit) Reset() {
 	*x = ActorTransit{}
-	mi := &file_messages_peer_proto_msgTypes[127]
+	mi := &file_messages_peer_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10505,7 +10649,7 @@ func (x *ActorTransit) String() string {
 func (*ActorTransit) ProtoMessage() {}
 
 func (x *ActorTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[127]
+	mi := &file_messages_peer_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10518,7 +10662,7 @@ func (x *ActorTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorTransit.ProtoReflect.Descriptor instead.
 func (*ActorTransit) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{127}
+	return file_messages_peer_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ActorTransit) GetLeaves() uint32 {
@@ -10570,18 +10714,26 @@ func (x *ActorTransit) GetReceiving() bool {
 	return false
 }
 
+func (x *ActorTransit) GetWanted() bool {
+	if x != nil {
+		return x.Wanted
+	}
+	return false
+}
+
 // MoveQuery asks a shard for its part in the moves of a class.
 type MoveQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
-	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`         // without the processor
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"`               // id
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`                       // without the processor
+	ActorIds      []string               `protobuf:"bytes,3,rep,name=actor_ids,json=actorIds,proto3" json:"actor_ids,omitempty"` // to look for; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MoveQuery) Reset() {
 	*x = MoveQuery{}
-	mi := &file_messages_peer_proto_msgTypes[128]
+	mi := &file_messages_peer_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10593,7 +10745,7 @@ func (x *MoveQuery) String() string {
 func (*MoveQuery) ProtoMessage() {}
 
 func (x *MoveQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[128]
+	mi := &file_messages_peer_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10606,7 +10758,7 @@ func (x *MoveQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQuery.ProtoReflect.Descriptor instead.
 func (*MoveQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{128}
+	return file_messages_peer_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *MoveQuery) GetProcessor() string {
@@ -10623,6 +10775,13 @@ func (x *MoveQuery) GetClass() string {
 	return ""
 }
 
+func (x *MoveQuery) GetActorIds() []string {
+	if x != nil {
+		return x.ActorIds
+	}
+	return nil
+}
+
 // AppliedQuery asks how much of another partition's outbox a partition has applied.
 type AppliedQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -10633,7 +10792,7 @@ type AppliedQuery struct {
 
 func (x *AppliedQuery) Reset() {
 	*x = AppliedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10645,7 +10804,7 @@ func (x *AppliedQuery) String() string {
 func (*AppliedQuery) ProtoMessage() {}
 
 func (x *AppliedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10658,7 +10817,7 @@ func (x *AppliedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedQuery.ProtoReflect.Descriptor instead.
 func (*AppliedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{129}
+	return file_messages_peer_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *AppliedQuery) GetSender() uint32 {
@@ -10676,16 +10835,21 @@ type ShardMove struct {
 	Sent     uint64                 `protobuf:"varint,3,opt,name=sent,proto3" json:"sent,omitempty"`       // as in ClassMove
 	Received uint64                 `protobuf:"varint,4,opt,name=received,proto3" json:"received,omitempty"`
 	// Only a MoveQuery gets the remaining fields.
-	Actors        int64    `protobuf:"varint,5,opt,name=actors,proto3" json:"actors,omitempty"` // that have a state here
-	Busy          []string `protobuf:"bytes,6,rep,name=busy,proto3" json:"busy,omitempty"`      // some of the actors that calls keep here
-	Idle          int64    `protobuf:"varint,7,opt,name=idle,proto3" json:"idle,omitempty"`     // milliseconds since ClassMove.advanced
+	Actors        int64             `protobuf:"varint,5,opt,name=actors,proto3" json:"actors,omitempty"`                                                                                                       // that have a state here
+	Busy          []string          `protobuf:"bytes,6,rep,name=busy,proto3" json:"busy,omitempty"`                                                                                                            // some of the actors that calls keep here
+	Idle          int64             `protobuf:"varint,7,opt,name=idle,proto3" json:"idle,omitempty"`                                                                                                           // milliseconds since ClassMove.advanced
+	PerActor      bool              `protobuf:"varint,8,opt,name=per_actor,json=perActor,proto3" json:"per_actor,omitempty"`                                                                                   // the shard is at Level080, so it sets the remaining fields
+	Present       []string          `protobuf:"bytes,9,rep,name=present,proto3" json:"present,omitempty"`                                                                                                      // those of MoveQuery.actor_ids whose current copy is here
+	ReleasedTo    map[uint32]uint64 `protobuf:"bytes,10,rep,name=released_to,json=releasedTo,proto3" json:"released_to,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // this and the next are as in ClassMove
+	ReleasedFrom  map[uint32]uint64 `protobuf:"bytes,11,rep,name=released_from,json=releasedFrom,proto3" json:"released_from,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	LowSpace      []uint32          `protobuf:"varint,12,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"` // the partitions for whose disks some of its actors wait
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ShardMove) Reset() {
 	*x = ShardMove{}
-	mi := &file_messages_peer_proto_msgTypes[130]
+	mi := &file_messages_peer_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10697,7 +10861,7 @@ func (x *ShardMove) String() string {
 func (*ShardMove) ProtoMessage() {}
 
 func (x *ShardMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[130]
+	mi := &file_messages_peer_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10710,7 +10874,7 @@ func (x *ShardMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardMove.ProtoReflect.Descriptor instead.
 func (*ShardMove) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{130}
+	return file_messages_peer_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ShardMove) GetVersion() uint32 {
@@ -10760,6 +10924,41 @@ func (x *ShardMove) GetIdle() int64 {
 		return x.Idle
 	}
 	return 0
+}
+
+func (x *ShardMove) GetPerActor() bool {
+	if x != nil {
+		return x.PerActor
+	}
+	return false
+}
+
+func (x *ShardMove) GetPresent() []string {
+	if x != nil {
+		return x.Present
+	}
+	return nil
+}
+
+func (x *ShardMove) GetReleasedTo() map[uint32]uint64 {
+	if x != nil {
+		return x.ReleasedTo
+	}
+	return nil
+}
+
+func (x *ShardMove) GetReleasedFrom() map[uint32]uint64 {
+	if x != nil {
+		return x.ReleasedFrom
+	}
+	return nil
+}
+
+func (x *ShardMove) GetLowSpace() []uint32 {
+	if x != nil {
+		return x.LowSpace
+	}
+	return nil
 }
 
 var File_messages_peer_proto protoreflect.FileDescriptor
@@ -10985,7 +11184,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\xf9\x11\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\x9d\x12\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -11037,7 +11236,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\aanswers\x18\x98\a \x01(\v2\x1c.flow.v1.ListAnswersResponseR\aanswers\x12\"\n" +
 	"\fapplied_from\x18\x99\a \x01(\x04R\vappliedFrom\x12'\n" +
 	"\x04move\x18\x93\a \x01(\v2\x12.flow.v1.ShardMoveR\x04move\x12\x1d\n" +
-	"\tpositions\x18\x94\a \x03(\fR\tpositions\"\xfd\x01\n" +
+	"\tpositions\x18\x94\a \x03(\fR\tpositions\x12\"\n" +
+	"\x04stay\x18\xa2\a \x01(\v2\r.flow.v1.StayR\x04stay\"\xfd\x01\n" +
 	"\rErasableQuery\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids\x12\x18\n" +
 	"\aremains\x18\x02 \x01(\bR\aremains\x12\x10\n" +
@@ -11414,13 +11614,15 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rOpenReadQuery\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12'\n" +
-	"\x05range\x18\x03 \x01(\v2\x11.flow.v1.MapRangeR\x05range\"\x95\x01\n" +
+	"\x05range\x18\x03 \x01(\v2\x11.flow.v1.MapRangeR\x05range\"\xd0\x01\n" +
 	"\x12NotificationsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12\x16\n" +
 	"\x06offset\x18\x04 \x01(\tR\x06offset\x12\x18\n" +
-	"\atimeout\x18\x05 \x01(\x03R\atimeout\"\xba\x02\n" +
+	"\atimeout\x18\x05 \x01(\x03R\atimeout\x12!\n" +
+	"\x04stay\x18\x06 \x01(\v2\r.flow.v1.StayR\x04stay\x12\x16\n" +
+	"\x06former\x18\a \x01(\bR\x06former\"\xba\x02\n" +
 	"\vActorsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1e\n" +
@@ -11577,7 +11779,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06refers\x18\x02 \x01(\bR\x06refers\"L\n" +
 	"\x12StoredExpectations\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x1c\n" +
-	"\tabandoned\x18\x02 \x03(\tR\tabandoned\"\x8e\x01\n" +
+	"\tabandoned\x18\x02 \x03(\tR\tabandoned\"\xaa\x01\n" +
 	"\n" +
 	"ClassRoute\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x18\n" +
@@ -11586,7 +11788,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\asenders\x18\x04 \x01(\rR\asenders\x12\x1e\n" +
 	"\n" +
 	"unfinished\x18\x05 \x03(\rR\n" +
-	"unfinished\"\xfa\x06\n" +
+	"unfinished\x12\x1a\n" +
+	"\bremovals\x18\x06 \x01(\rR\bremovals\"\xd1\t\n" +
 	"\tClassMove\x12$\n" +
 	"\x05route\x18\x01 \x01(\v2\x0e.flow.v1.RouteR\x05route\x12\x18\n" +
 	"\asockets\x18\x02 \x03(\tR\asockets\x12'\n" +
@@ -11614,15 +11817,34 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rlast_unqueued\x18\x14 \x01(\tH\x01R\flastUnqueued\x88\x01\x01\x127\n" +
 	"\asent_to\x18\x11 \x03(\v2\x1e.flow.v1.ClassMove.SentToEntryR\x06sentTo\x12I\n" +
 	"\rreceived_from\x18\x12 \x03(\v2$.flow.v1.ClassMove.ReceivedFromEntryR\freceivedFrom\x12\x1a\n" +
-	"\badvanced\x18\x13 \x01(\x03R\badvanced\x1a9\n" +
+	"\badvanced\x18\x13 \x01(\x03R\badvanced\x12)\n" +
+	"\x05large\x18\x15 \x03(\v2\x13.flow.v1.LargeActorR\x05large\x12\x1a\n" +
+	"\bremovals\x18\x16 \x01(\rR\bremovals\x12C\n" +
+	"\vreleased_to\x18\x17 \x03(\v2\".flow.v1.ClassMove.ReleasedToEntryR\n" +
+	"releasedTo\x12I\n" +
+	"\rreleased_from\x18\x18 \x03(\v2$.flow.v1.ClassMove.ReleasedFromEntryR\freleasedFrom\x1a9\n" +
 	"\vSentToEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a?\n" +
 	"\x11ReceivedFromEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a=\n" +
+	"\x0fReleasedToEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a?\n" +
+	"\x11ReleasedFromEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01B\t\n" +
 	"\a_cursorB\x10\n" +
-	"\x0e_last_unqueued\"\xce\x01\n" +
+	"\x0e_last_unqueued\"\xad\x01\n" +
+	"\n" +
+	"LargeActor\x12)\n" +
+	"\x05actor\x18\x01 \x01(\v2\x13.flow.v1.MovedActorR\x05actor\x12\x14\n" +
+	"\x05begun\x18\x02 \x01(\bR\x05begun\x12\x1d\n" +
+	"\n" +
+	"next_entry\x18\x03 \x01(\fR\tnextEntry\x12+\n" +
+	"\x11next_notification\x18\x04 \x01(\x04R\x10nextNotification\x12\x12\n" +
+	"\x04sent\x18\x05 \x01(\bR\x04sent\"\xe6\x01\n" +
 	"\fActorTransit\x12\x16\n" +
 	"\x06leaves\x18\x01 \x01(\rR\x06leaves\x12\x16\n" +
 	"\x06frozen\x18\x02 \x01(\bR\x06frozen\x12\x18\n" +
@@ -11630,12 +11852,14 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\rreported_busy\x18\x04 \x01(\rR\freportedBusy\x12\x18\n" +
 	"\aawaited\x18\x05 \x03(\rR\aawaited\x12\x17\n" +
 	"\abusy_at\x18\x06 \x01(\rR\x06busyAt\x12\x1c\n" +
-	"\treceiving\x18\a \x01(\bR\treceiving\"?\n" +
+	"\treceiving\x18\a \x01(\bR\treceiving\x12\x16\n" +
+	"\x06wanted\x18\b \x01(\bR\x06wanted\"\\\n" +
 	"\tMoveQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
-	"\x05class\x18\x02 \x01(\tR\x05class\"&\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1b\n" +
+	"\tactor_ids\x18\x03 \x03(\tR\bactorIds\"&\n" +
 	"\fAppliedQuery\x12\x16\n" +
-	"\x06sender\x18\x01 \x01(\rR\x06sender\"\xad\x01\n" +
+	"\x06sender\x18\x01 \x01(\rR\x06sender\"\x91\x04\n" +
 	"\tShardMove\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x06moving\x18\x02 \x01(\bR\x06moving\x12\x12\n" +
@@ -11643,7 +11867,20 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\breceived\x18\x04 \x01(\x04R\breceived\x12\x16\n" +
 	"\x06actors\x18\x05 \x01(\x03R\x06actors\x12\x12\n" +
 	"\x04busy\x18\x06 \x03(\tR\x04busy\x12\x12\n" +
-	"\x04idle\x18\a \x01(\x03R\x04idle*\xb6\x01\n" +
+	"\x04idle\x18\a \x01(\x03R\x04idle\x12\x1b\n" +
+	"\tper_actor\x18\b \x01(\bR\bperActor\x12\x18\n" +
+	"\apresent\x18\t \x03(\tR\apresent\x12C\n" +
+	"\vreleased_to\x18\n" +
+	" \x03(\v2\".flow.v1.ShardMove.ReleasedToEntryR\n" +
+	"releasedTo\x12I\n" +
+	"\rreleased_from\x18\v \x03(\v2$.flow.v1.ShardMove.ReleasedFromEntryR\freleasedFrom\x12\x1b\n" +
+	"\tlow_space\x18\f \x03(\rR\blowSpace\x1a=\n" +
+	"\x0fReleasedToEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a?\n" +
+	"\x11ReleasedFromEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01*\xb6\x01\n" +
 	"\fReadFallback\x12\x11\n" +
 	"\rFALLBACK_NONE\x10\x00\x12\x12\n" +
 	"\x0eFALLBACK_LEVEL\x10\x01\x12\x16\n" +
@@ -11675,7 +11912,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 136)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 141)
 var file_messages_peer_proto_goTypes = []any{
 	(ReadFallback)(0),               // 0: flow.v1.ReadFallback
 	(MoveStage)(0),                  // 1: flow.v1.MoveStage
@@ -11807,85 +12044,91 @@ var file_messages_peer_proto_goTypes = []any{
 	(*StoredExpectations)(nil),      // 127: flow.v1.StoredExpectations
 	(*ClassRoute)(nil),              // 128: flow.v1.ClassRoute
 	(*ClassMove)(nil),               // 129: flow.v1.ClassMove
-	(*ActorTransit)(nil),            // 130: flow.v1.ActorTransit
-	(*MoveQuery)(nil),               // 131: flow.v1.MoveQuery
-	(*AppliedQuery)(nil),            // 132: flow.v1.AppliedQuery
-	(*ShardMove)(nil),               // 133: flow.v1.ShardMove
-	nil,                             // 134: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 135: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 136: flow.v1.WorkflowStanding.ToComeEntry
-	nil,                             // 137: flow.v1.ClassMove.SentToEntry
-	nil,                             // 138: flow.v1.ClassMove.ReceivedFromEntry
-	(*Reply)(nil),                   // 139: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 140: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 141: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 142: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 143: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 144: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 145: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 146: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 147: flow.v1.RepairCall
-	(*ListLimitsRequest)(nil),       // 148: flow.v1.ListLimitsRequest
-	(*ListAnswersRequest)(nil),      // 149: flow.v1.ListAnswersRequest
-	(*GetDemandRequest)(nil),        // 150: flow.v1.GetDemandRequest
-	(*Parcel)(nil),                  // 151: flow.v1.Parcel
-	(*Sight)(nil),                   // 152: flow.v1.Sight
-	(CallState)(0),                  // 153: flow.v1.CallState
-	(*Progress)(nil),                // 154: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 155: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 156: flow.v1.DeadLetter
-	(*Call)(nil),                    // 157: flow.v1.Call
-	(*Gate)(nil),                    // 158: flow.v1.Gate
-	(*ScheduleState)(nil),           // 159: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 160: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 161: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 162: flow.v1.Replies
-	(*SinkProgress)(nil),            // 163: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 164: flow.v1.SourceReport
-	(*Pressure)(nil),                // 165: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 166: flow.v1.ListMailboxesResponse
-	(*ListLimitsResponse)(nil),      // 167: flow.v1.ListLimitsResponse
-	(*ListActorsResponse)(nil),      // 168: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 169: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 170: flow.v1.Journal
-	(*MapPage)(nil),                 // 171: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 172: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 173: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 174: flow.v1.BlobRecords
-	(*Recording)(nil),               // 175: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 176: flow.v1.CanaryCounts
-	(*ListAnswersResponse)(nil),     // 177: flow.v1.ListAnswersResponse
-	(*EraseActor)(nil),              // 178: flow.v1.EraseActor
-	(*ActorData)(nil),               // 179: flow.v1.ActorData
-	(*GroupLoad)(nil),               // 180: flow.v1.GroupLoad
-	(*Start)(nil),                   // 181: flow.v1.Start
-	(*Enqueue)(nil),                 // 182: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 183: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 184: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 185: flow.v1.Notice
-	(*LogPlace)(nil),                // 186: flow.v1.LogPlace
-	(*Manifest)(nil),                // 187: flow.v1.Manifest
-	(*Code)(nil),                    // 188: flow.v1.Code
-	(*Function)(nil),                // 189: flow.v1.Function
-	(*ValuePeriod)(nil),             // 190: flow.v1.ValuePeriod
-	(*MissingMethod)(nil),           // 191: flow.v1.MissingMethod
-	(*MapRange)(nil),                // 192: flow.v1.MapRange
-	(*MapInfo)(nil),                 // 193: flow.v1.MapInfo
-	(*Failure)(nil),                 // 194: flow.v1.Failure
-	(*ActorFilter)(nil),             // 195: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 196: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 197: flow.v1.Object
-	(*Repository)(nil),              // 198: flow.v1.Repository
-	(*SetUpload)(nil),               // 199: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 200: flow.v1.BlobRecord
-	(*Route)(nil),                   // 201: flow.v1.Route
-	(*MovedActor)(nil),              // 202: flow.v1.MovedActor
-	(*Deliveries)(nil),              // 203: flow.v1.Deliveries
+	(*LargeActor)(nil),              // 130: flow.v1.LargeActor
+	(*ActorTransit)(nil),            // 131: flow.v1.ActorTransit
+	(*MoveQuery)(nil),               // 132: flow.v1.MoveQuery
+	(*AppliedQuery)(nil),            // 133: flow.v1.AppliedQuery
+	(*ShardMove)(nil),               // 134: flow.v1.ShardMove
+	nil,                             // 135: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 136: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 137: flow.v1.WorkflowStanding.ToComeEntry
+	nil,                             // 138: flow.v1.ClassMove.SentToEntry
+	nil,                             // 139: flow.v1.ClassMove.ReceivedFromEntry
+	nil,                             // 140: flow.v1.ClassMove.ReleasedToEntry
+	nil,                             // 141: flow.v1.ClassMove.ReleasedFromEntry
+	nil,                             // 142: flow.v1.ShardMove.ReleasedToEntry
+	nil,                             // 143: flow.v1.ShardMove.ReleasedFromEntry
+	(*Reply)(nil),                   // 144: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 145: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 146: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 147: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 148: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 149: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 150: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 151: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 152: flow.v1.RepairCall
+	(*ListLimitsRequest)(nil),       // 153: flow.v1.ListLimitsRequest
+	(*ListAnswersRequest)(nil),      // 154: flow.v1.ListAnswersRequest
+	(*GetDemandRequest)(nil),        // 155: flow.v1.GetDemandRequest
+	(*Parcel)(nil),                  // 156: flow.v1.Parcel
+	(*Sight)(nil),                   // 157: flow.v1.Sight
+	(CallState)(0),                  // 158: flow.v1.CallState
+	(*Progress)(nil),                // 159: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 160: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 161: flow.v1.DeadLetter
+	(*Call)(nil),                    // 162: flow.v1.Call
+	(*Gate)(nil),                    // 163: flow.v1.Gate
+	(*ScheduleState)(nil),           // 164: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 165: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 166: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 167: flow.v1.Replies
+	(*SinkProgress)(nil),            // 168: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 169: flow.v1.SourceReport
+	(*Pressure)(nil),                // 170: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 171: flow.v1.ListMailboxesResponse
+	(*ListLimitsResponse)(nil),      // 172: flow.v1.ListLimitsResponse
+	(*ListActorsResponse)(nil),      // 173: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 174: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 175: flow.v1.Journal
+	(*MapPage)(nil),                 // 176: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 177: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 178: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 179: flow.v1.BlobRecords
+	(*Recording)(nil),               // 180: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 181: flow.v1.CanaryCounts
+	(*ListAnswersResponse)(nil),     // 182: flow.v1.ListAnswersResponse
+	(*Stay)(nil),                    // 183: flow.v1.Stay
+	(*EraseActor)(nil),              // 184: flow.v1.EraseActor
+	(*ActorData)(nil),               // 185: flow.v1.ActorData
+	(*GroupLoad)(nil),               // 186: flow.v1.GroupLoad
+	(*Start)(nil),                   // 187: flow.v1.Start
+	(*Enqueue)(nil),                 // 188: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 189: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 190: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 191: flow.v1.Notice
+	(*LogPlace)(nil),                // 192: flow.v1.LogPlace
+	(*Manifest)(nil),                // 193: flow.v1.Manifest
+	(*Code)(nil),                    // 194: flow.v1.Code
+	(*Function)(nil),                // 195: flow.v1.Function
+	(*ValuePeriod)(nil),             // 196: flow.v1.ValuePeriod
+	(*MissingMethod)(nil),           // 197: flow.v1.MissingMethod
+	(*MapRange)(nil),                // 198: flow.v1.MapRange
+	(*MapInfo)(nil),                 // 199: flow.v1.MapInfo
+	(*Failure)(nil),                 // 200: flow.v1.Failure
+	(*ActorFilter)(nil),             // 201: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 202: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 203: flow.v1.Object
+	(*Repository)(nil),              // 204: flow.v1.Repository
+	(*SetUpload)(nil),               // 205: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 206: flow.v1.BlobRecord
+	(*Route)(nil),                   // 207: flow.v1.Route
+	(*MovedActor)(nil),              // 208: flow.v1.MovedActor
+	(*Deliveries)(nil),              // 209: flow.v1.Deliveries
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	139, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	144, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	26,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	140, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	145, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	27,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	28,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	29,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -11894,24 +12137,24 @@ var file_messages_peer_proto_depIdxs = []int32{
 	32,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	68,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	69,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	141, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	146, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	8,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	9,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	142, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	143, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	147, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	148, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	10,  // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	13,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	15,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	16,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	17,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	20,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	144, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	149, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
 	99,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	145, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	146, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	147, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	150, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	151, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	152, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
 	103, // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	148, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
+	153, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
 	100, // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
 	38,  // 30: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
 	37,  // 31: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
@@ -11930,145 +12173,153 @@ var file_messages_peer_proto_depIdxs = []int32{
 	125, // 44: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
 	104, // 45: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
 	18,  // 46: flow.v1.QueryRequest.former_owner:type_name -> flow.v1.FormerOwnerQuery
-	132, // 47: flow.v1.QueryRequest.applied_from:type_name -> flow.v1.AppliedQuery
-	131, // 48: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
-	149, // 49: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
-	150, // 50: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	140, // 51: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	133, // 47: flow.v1.QueryRequest.applied_from:type_name -> flow.v1.AppliedQuery
+	132, // 48: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
+	154, // 49: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
+	155, // 50: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	145, // 51: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
 	12,  // 52: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
-	151, // 53: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
-	152, // 54: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	134, // 55: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	135, // 56: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	153, // 57: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	154, // 58: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	136, // 59: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	156, // 53: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
+	157, // 54: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	135, // 55: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	136, // 56: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	158, // 57: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	159, // 58: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	137, // 59: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
 	24,  // 60: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
 	21,  // 61: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	155, // 62: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	156, // 63: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	157, // 64: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	160, // 62: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	161, // 63: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	162, // 64: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
 	43,  // 65: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
 	44,  // 66: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	158, // 67: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	163, // 67: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
 	30,  // 68: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	159, // 69: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	164, // 69: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
 	35,  // 70: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
 	33,  // 71: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	160, // 72: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	161, // 73: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	162, // 74: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	163, // 75: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	164, // 76: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	165, // 77: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	165, // 72: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	166, // 73: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	167, // 74: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	168, // 75: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	169, // 76: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	170, // 77: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
 	14,  // 78: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
 	23,  // 79: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	166, // 80: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	167, // 81: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
-	168, // 82: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	169, // 83: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	170, // 84: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	139, // 85: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	171, // 80: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	172, // 81: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
+	173, // 82: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	174, // 83: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	175, // 84: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	144, // 85: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
 	105, // 86: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
 	102, // 87: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
 	39,  // 88: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
 	40,  // 89: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
 	42,  // 90: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
 	92,  // 91: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
-	171, // 92: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	172, // 93: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	176, // 92: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	177, // 93: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
 	75,  // 94: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
 	79,  // 95: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
 	81,  // 96: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
 	12,  // 97: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	173, // 98: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	174, // 99: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	178, // 98: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	179, // 99: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
 	120, // 100: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	175, // 101: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	180, // 101: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
 	107, // 102: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
 	126, // 103: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	176, // 104: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	181, // 104: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
 	19,  // 105: flow.v1.QueryResponse.former_owner:type_name -> flow.v1.FormerOwnerAnswer
-	177, // 106: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
-	133, // 107: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
-	178, // 108: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	178, // 109: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
-	179, // 110: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
-	41,  // 111: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	157, // 112: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	180, // 113: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
-	157, // 114: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	157, // 115: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	181, // 116: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	53,  // 117: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	53,  // 118: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	182, // 119: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	157, // 120: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	60,  // 121: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	183, // 122: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	184, // 123: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	185, // 124: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	76,  // 125: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	77,  // 126: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	77,  // 127: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
-	186, // 128: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	186, // 129: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	154, // 130: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	187, // 131: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	187, // 132: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	188, // 133: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	189, // 134: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	190, // 135: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
-	87,  // 136: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
-	189, // 137: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
-	189, // 138: flow.v1.ValueReview.before:type_name -> flow.v1.Function
-	189, // 139: flow.v1.ValueReview.after:type_name -> flow.v1.Function
-	187, // 140: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
-	190, // 141: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
-	89,  // 142: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	191, // 143: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
-	188, // 144: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	192, // 145: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	0,   // 146: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
-	181, // 147: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
-	93,  // 148: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
-	94,  // 149: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
-	0,   // 150: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
-	193, // 151: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
-	181, // 152: flow.v1.SlotRead.start:type_name -> flow.v1.Start
-	2,   // 153: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
-	194, // 154: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
-	0,   // 155: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
-	192, // 156: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
-	195, // 157: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	100, // 158: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	188, // 159: flow.v1.Pin.code:type_name -> flow.v1.Code
-	196, // 160: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	110, // 161: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	110, // 162: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	184, // 163: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	197, // 164: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	198, // 165: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	114, // 166: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	197, // 167: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	113, // 168: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	197, // 169: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	197, // 170: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	197, // 171: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	199, // 172: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	200, // 173: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	201, // 174: flow.v1.ClassMove.route:type_name -> flow.v1.Route
-	1,   // 175: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
-	202, // 176: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
-	203, // 177: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
-	137, // 178: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
-	138, // 179: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
-	22,  // 180: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	181, // [181:181] is the sub-list for method output_type
-	181, // [181:181] is the sub-list for method input_type
-	181, // [181:181] is the sub-list for extension type_name
-	181, // [181:181] is the sub-list for extension extendee
-	0,   // [0:181] is the sub-list for field type_name
+	182, // 106: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
+	134, // 107: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
+	183, // 108: flow.v1.QueryResponse.stay:type_name -> flow.v1.Stay
+	184, // 109: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	184, // 110: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
+	185, // 111: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	41,  // 112: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	162, // 113: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	186, // 114: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
+	162, // 115: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	162, // 116: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	187, // 117: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	53,  // 118: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	53,  // 119: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	188, // 120: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	162, // 121: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	60,  // 122: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	189, // 123: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	190, // 124: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	191, // 125: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	76,  // 126: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	77,  // 127: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	77,  // 128: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
+	192, // 129: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	192, // 130: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	159, // 131: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	193, // 132: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	193, // 133: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	194, // 134: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	195, // 135: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	196, // 136: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
+	87,  // 137: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
+	195, // 138: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
+	195, // 139: flow.v1.ValueReview.before:type_name -> flow.v1.Function
+	195, // 140: flow.v1.ValueReview.after:type_name -> flow.v1.Function
+	193, // 141: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
+	196, // 142: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
+	89,  // 143: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	197, // 144: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
+	194, // 145: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	198, // 146: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	0,   // 147: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
+	187, // 148: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
+	93,  // 149: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
+	94,  // 150: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
+	0,   // 151: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
+	199, // 152: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
+	187, // 153: flow.v1.SlotRead.start:type_name -> flow.v1.Start
+	2,   // 154: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
+	200, // 155: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
+	0,   // 156: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
+	198, // 157: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
+	183, // 158: flow.v1.NotificationsQuery.stay:type_name -> flow.v1.Stay
+	201, // 159: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	100, // 160: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	194, // 161: flow.v1.Pin.code:type_name -> flow.v1.Code
+	202, // 162: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	110, // 163: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	110, // 164: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	190, // 165: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	203, // 166: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	204, // 167: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	114, // 168: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	203, // 169: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	113, // 170: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	203, // 171: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	203, // 172: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	203, // 173: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	205, // 174: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	206, // 175: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	207, // 176: flow.v1.ClassMove.route:type_name -> flow.v1.Route
+	1,   // 177: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
+	208, // 178: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
+	209, // 179: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
+	138, // 180: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
+	139, // 181: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
+	130, // 182: flow.v1.ClassMove.large:type_name -> flow.v1.LargeActor
+	140, // 183: flow.v1.ClassMove.released_to:type_name -> flow.v1.ClassMove.ReleasedToEntry
+	141, // 184: flow.v1.ClassMove.released_from:type_name -> flow.v1.ClassMove.ReleasedFromEntry
+	208, // 185: flow.v1.LargeActor.actor:type_name -> flow.v1.MovedActor
+	142, // 186: flow.v1.ShardMove.released_to:type_name -> flow.v1.ShardMove.ReleasedToEntry
+	143, // 187: flow.v1.ShardMove.released_from:type_name -> flow.v1.ShardMove.ReleasedFromEntry
+	22,  // 188: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	189, // [189:189] is the sub-list for method output_type
+	189, // [189:189] is the sub-list for method input_type
+	189, // [189:189] is the sub-list for extension type_name
+	189, // [189:189] is the sub-list for extension extendee
+	0,   // [0:189] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -12149,7 +12400,7 @@ func file_messages_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   136,
+			NumMessages:   141,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -389,7 +389,6 @@ func TestScopedCallIsAcknowledgedBeforeItsOutcome(t *testing.T) {
 }
 
 func TestScopedStreamsResume(t *testing.T) {
-	conditions.Skip(t, conditions.CannotHaveShards, conditions.Raised) // a watcher's offset belongs to one partition
 	s := newRooms(t)
 	watcher := "?token=" + s.scoped(tokenOf("right"), watchesLobby)
 	start := s.watch("", watcher)("id: ")
@@ -422,7 +421,6 @@ func TestScopedStreamsResume(t *testing.T) {
 }
 
 func TestScopedTokensEndWithTheirCreatorsAccess(t *testing.T) {
-	conditions.Skip(t, conditions.CannotHaveShards, conditions.Raised) // a watcher's offset belongs to one partition
 	admin := tokenOf("admin")
 	for name, row := range map[string]struct {
 		end  func(*rooms)

@@ -13,7 +13,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api/apitest"
-	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -33,7 +32,8 @@ func newTwins(t *testing.T) twins {
 	s.MovesHeld = true
 	s.actors = messagesconnect.NewActorsClient(http.DefaultClient, s.URL)
 	s.Create(&messages.Object{Name: "q", Kind: messages.Kind_KIND_QUEUE, Spec: &messages.Object_Queue{Queue: &messages.Queue{}}})
-	s.Functions = []*messages.Function{{Name: "Cart.add", Kind: messages.FunctionKind_FUNCTION_METHOD, Settings: []*messages.Setting{{Name: "index", Value: "n"}}}}
+	s.Functions = []*messages.Function{{Name: "Cart.add", Kind: messages.FunctionKind_FUNCTION_METHOD, Settings: []*messages.Setting{{Name: "index", Value: "n"}},
+		Parameters: []*messages.Parameter{{Name: messages.ActorIDArgument, Kind: messages.ArgumentKind_POSITIONAL_OR_KEYWORD}}}}
 	for _, name := range []string{"plain", "shop"} {
 		o := apitest.ProcessorAt(name, "file:///repo")
 		o.GetProcessor().Concurrency, o.GetProcessor().RequestedPartition = 3, 1
@@ -133,52 +133,124 @@ func (s twins) compare() {
 	}
 }
 
+func (s twins) compareExports() {
+	s.T.Helper()
+	got, err := s.export("shop")
+	if want, _ := s.export("plain"); err != nil || got != want || !strings.Contains(got, `"a39"`) {
+		s.T.Fatalf("exported %s, want %s: %v", got, want, err)
+	}
+}
+
 func TestShardedActorsReadLikeAnUnshardedTwin(t *testing.T) {
 	s := newTwins(t)
 	for _, change := range []func(){s.raise, func() { s.sendHome("shop.Cart.add") }} {
 		change()
-		if _, err := s.export("shop"); !errors.Is(err, messages.Unavailable) {
-			t.Errorf("an export during a move: got %v, want Unavailable", err)
+		for _, processor := range []string{"plain", "shop"} {
+			askTwins(s, s.Tasks.Erase, &messages.EraseRequest{Actors: []string{processor + ".Cart/a1"}, Reason: "test"})
 		}
-		err := s.refusal(s.Tasks.Erase(s.Within(), connect.NewRequest(&messages.EraseRequest{Actors: []string{"shop.Cart/a1"}, Reason: "test"})))
-		if !errors.Is(err, messages.Unavailable) {
-			t.Errorf("an erasure during a move: got %v, want Unavailable", err)
-		}
-		s.move(s.compare)
+		s.move(func() {
+			s.compare()
+			s.compareExports()
+		})
 		for i := twinActors; i < twinActors+5; i++ {
 			s.set("plain", i)
 			s.set("shop", i)
 		}
 		s.compare()
-		got, err := s.export("shop")
-		if want, _ := s.export("plain"); err != nil || got != want || !strings.Contains(got, `"a44"`) {
-			t.Errorf("exported %s, want %s: %v", got, want, err)
-		}
+		s.set("plain", 1)
+		s.set("shop", 1)
+		s.compareExports()
 	}
 	if got := s.class().Actors; !slices.Equal(got, []int64{twinActors + 5, 0, 0}) {
 		t.Errorf("the shards have %v actors after the move home", got)
 	}
 }
 
-func TestOnlyTheWatchersOfAnActorThatMovesAreGone(t *testing.T) {
+func TestAHeldBackActorDelaysNoExportImportOrErasure(t *testing.T) {
+	conditions.Skip(t, conditions.CannotHaveShards, conditions.Sharded)
+	s := twins{shardedShop: newShardedCarts(t, 1)}
+	s.Finish = func(_ *messages.Start, done *messages.Complete) {
+		done.Outcome, done.Changes = messages.Outcome_SUSPENDED, &messages.Changes{Version: 1, Awaits: []*messages.Awaited{{Event: "go"}}}
+	}
+	s.Grant("shop", 3)
+	held, other := actorAt(2), actorAt(3)
+	importActor := func(id, state, outcome string) {
+		t.Helper()
+		s.expect("Operations/Import", fmt.Sprintf(`{"class": "shop.Cart", "actors": [{"actorId": %q, "state": %q}]}`, id, state), 200, outcome)
+	}
+	requireExport := func(states string) {
+		t.Helper()
+		if got, err := s.export("shop"); err != nil || !slices.Equal(slices.Sorted(strings.FieldsSeq(got)), strings.Fields(states)) {
+			t.Fatalf("exported %s, want %s: %v", got, states, err)
+		}
+	}
+	importActor(held, `{"n":1}`, "CREATED")
+	s.expect("Tasks/Submit", fmt.Sprintf(`{"socket": "shop.Cart.merge", "data": %q}`, fmt.Sprintf("[%q]", held)), 200)
+	s.Workers.Wait()
+	s.raise()
+	if got := s.class().HeldBack; !slices.Equal(got, []string{held}) {
+		t.Fatalf("the actors %q are held back", got)
+	}
+	importActor(held, `{"n":1}`, "IDENTICAL")
+	importActor(other, `{"n":2}`, "CREATED")
+	requireExport(`"n":1 "n":2`)
+	s.expect("Tasks/Erase", fmt.Sprintf(`{"actors": [%q], "reason": "test"}`, "shop.Cart/"+other), 200)
+	requireExport(`"n":1`)
+}
+
+// notify runs a method of an actor of shop that sends a notification.
+func (s twins) notify(id, value string) {
+	s.Finish = func(_ *messages.Start, done *messages.Complete) {
+		done.Changes = &messages.Changes{State: []byte("{}"), Notifications: []string{value}}
+	}
+	s.expect("Tasks/Run", fmt.Sprintf(`{"socket": "shop.Cart.add", "data": "[\"%s\"]"}`, id), 200, "finished")
+}
+
+func TestAWatcherFollowsItsActorToAnotherShard(t *testing.T) {
 	s := newTwins(t)
+	s.Grant("shop", 3)
+	watch := func(id, offset string) (*messages.WatchActorResponse, error) {
+		response, err := s.actors.Watch(s.Within(), connect.NewRequest(&messages.WatchActorRequest{Class: "shop.Cart", ActorId: id, Offset: offset, Timeout: 1}))
+		if err != nil {
+			return nil, apitest.Restored(err)
+		}
+		return response.Msg, nil
+	}
+	// Of each three actors, the first has no notification before the move, and the third is deleted after its own.
 	offsets := map[string]string{}
-	for i := range 10 {
+	for i := range 12 {
 		id := fmt.Sprint("a", i)
 		offsets[id] = askTwins(s, s.actors.Watch, &messages.WatchActorRequest{Class: "shop.Cart", ActorId: id}).NextOffset
+		if i%3 > 0 {
+			s.notify(id, "1")
+		}
+		if i%3 == 2 {
+			askTwins(s, s.actors.Delete, &messages.DeleteActorRequest{Class: "shop.Cart", ActorId: id})
+		}
 	}
 	s.raise()
 	s.move(func() {})
-	seen := map[bool]bool{}
-	for id, offset := range offsets {
-		moved := askTwins(s, s.actors.Get, &messages.GetActorRequest{Class: "shop.Cart", ActorId: id}).Partition != 1
-		err := s.refusal(s.actors.Watch(s.Within(), connect.NewRequest(&messages.WatchActorRequest{Class: "shop.Cart", ActorId: id, Offset: offset, Timeout: 1})))
-		if seen[moved] = true; moved != errors.Is(err, messages.Gone) || !moved && err != nil {
-			t.Errorf("actor %s, moved %v: %v", id, moved, err)
+	s.Grant("shop", 3)
+	for i := range 12 {
+		id := fmt.Sprint("a", i)
+		s.notify(id, "2")
+		page, err := watch(id, offsets[id])
+		if i%3 == 2 {
+			if !errors.Is(err, messages.Gone) {
+				t.Errorf("the watcher of the deleted actor %s: got %v, %v, want Gone", id, page, err)
+			}
+			continue
+		}
+		if len(page.GetNotifications()) != 1+i%3 || err != nil {
+			t.Fatalf("the watcher of %s: got %v, %v", id, page, err)
+		}
+		s.notify(id, "3")
+		if page, err = watch(id, page.NextOffset); len(page.GetNotifications()) != 1 || page.Notifications[0].Value != "3" {
+			t.Errorf("the watcher of %s continues with %v, %v", id, page, err)
 		}
 	}
-	if !seen[true] || !seen[false] && !shard.AvoidsHome {
-		t.Error("the test needs an actor that moves and one that stays")
+	if got := s.class().Actors; got[0] == twinActors {
+		t.Errorf("the shards have %v actors, so none has moved", got)
 	}
 }
 

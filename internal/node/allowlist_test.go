@@ -46,7 +46,7 @@ var (
 	deniedCommands  = strings.Fields(`
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered CopyAnswer ProbeAnswers AnswerReceived BackfillShard LendSlots CopySources
-		ConfigureClass MoveActors WantActor FinishMove
+		ConfigureClass MoveActors WantActor FinishMove SetLowSpace FindCycle JournalPiece SetHeir
 		ConfigureLimits OverrideLimit PruneLimits ConfigureIndexes PruneIndexes ImportActors RewriteActors ExpectSocket AbandonSockets
 		BeginRepair EndRepair SetForming ForceFeatureLevel
 		EraseCalls EraseActor EraseRemains BeginErasure FinishErasure RequestPurge RecordPurge RecordErasureBackup

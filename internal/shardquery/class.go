@@ -95,6 +95,21 @@ func (c Class) EditActor(ctx context.Context, query Query, id string, propose fu
 	})
 }
 
+// AwaitLanding repeats propose while it fails because an actor is between two partitions.
+func AwaitLanding(ctx context.Context, propose func() error) error {
+	for {
+		err := propose()
+		if !shard.IsMoving(err) {
+			return err
+		}
+		select {
+		case <-time.After(movePause):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
 // MoveQuery returns the query for a shard's part in the class's moves.
 func (c Class) MoveQuery() *messages.QueryRequest {
 	return &messages.QueryRequest{Query: &messages.QueryRequest_Move{Move: &messages.MoveQuery{Processor: c.Processor.Id, Class: c.Name}}}
@@ -118,18 +133,14 @@ func inFlight(responses []*messages.QueryResponse) (n int64) {
 	return n
 }
 
-// CheckSettled returns an error of kind Unavailable unless each actor is at its owner. It also returns how many
-// more actors the shards have received than sent, which must then be 0.
-func (c Class) CheckSettled(ctx context.Context, query Query, op string) (surplus int64, _ error) {
-	if !shard.IsSharded(c.Processor.GetProcessor()) {
-		return 0, nil
+// CheckSettled returns an error of kind Unavailable unless each actor is at its owner.
+func (c Class) CheckSettled(ctx context.Context, query Query, op string) error {
+	survey, err := c.Survey(ctx, query, op)
+	if err == nil && !survey.Settled {
+		return c.Unsettled(op)
 	}
-	responses, err := Each(ctx, query, c.Processor.GetProcessor(), c.MoveQuery())
-	if err != nil {
-		return 0, err
-	}
-	if !c.isSettled(responses) {
-		return 0, shard.Unsettled(op, c.Processor.Name+"."+c.Name)
-	}
-	return inFlight(responses), nil
+	return err
 }
+
+// Unsettled returns the refusal of an operation that the class's move prevents for now.
+func (c Class) Unsettled(op string) error { return shard.Unsettled(op, c.Processor.Name+"."+c.Name) }

@@ -25,8 +25,10 @@ func newActorWrites(t *timeline) *actorWrites {
 }
 
 func (ws *actorWrites) observe(c *tracked) {
-	for id := range ws.arrivals() {
-		delete(ws.committed, id) // notifications do not move
+	for id, moved := range ws.arrivals() {
+		if moved.Feed == nil { // below Level080, notifications do not move
+			delete(ws.committed, id)
+		}
 	}
 	m, ok := ws.What.(*messages.Complete)
 	if !ok || len(c.starts) == 0 || !c.last().Kind.Method() {

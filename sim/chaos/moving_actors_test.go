@@ -244,7 +244,6 @@ func wantEachReminderOnce(l *Lab) {
 // hotWatchers follows the hot actors of split.
 type hotWatchers struct {
 	seen [hotActors]atomic.Int64 // the latest value
-	gone atomic.Int64
 }
 
 func startWatchers(l *Lab) *hotWatchers {
@@ -262,35 +261,26 @@ func startWatchers(l *Lab) *hotWatchers {
 	return h
 }
 
-// follow checks that an actor's values are consecutive. After the error Gone, some may be missing, but none repeats.
+// follow checks that an actor's values are consecutive.
 func (h *hotWatchers) follow(ctx context.Context, actor *client.Actor, seen *atomic.Int64) error {
-	for maySkip := false; ; maySkip = true {
-		watch, err := actor.Watch(ctx, "0")
-		for err == nil {
-			var value []byte
-			if value, err = watch.Next(ctx); err != nil {
-				break
-			}
-			n, _ := strconv.ParseInt(string(value), 10, 64)
-			if last := seen.Swap(n); n <= last || n > last+1 && !maySkip {
-				return fmt.Errorf("%s follows %d", value, last)
-			}
-			maySkip = false
+	watch, err := actor.Watch(ctx, "0")
+	for err == nil {
+		var value []byte
+		if value, err = watch.Next(ctx); err != nil {
+			break
 		}
-		if !errors.Is(err, messages.Gone) {
-			return err
+		n, _ := strconv.ParseInt(string(value), 10, 64)
+		if last := seen.Swap(n); n != last+1 {
+			return fmt.Errorf("%s follows %d", value, last)
 		}
-		h.gone.Add(1)
 	}
+	return err
 }
 
 // wantAll waits until each watcher has seen its actor's last value.
 func (h *hotWatchers) wantAll(c *counters) {
 	for i := range hotActors {
 		c.Until(fmt.Sprint("the watcher of a", i), Soon, func() bool { return c.T.Failed() || h.seen[i].Load() == int64(c.want[fmt.Sprint("a", i)]) })
-	}
-	if h.gone.Load() == 0 {
-		c.T.Error("no watcher got the error Gone")
 	}
 }
 

@@ -10,13 +10,11 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/connectors/sink/sinktest"
-	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/sim/chaos"
 )
 
 // The tests have a module of their own, because the SDK's module has no dependencies.
 func TestGoWithPostgreSQLAndProtobuf(t *testing.T) {
-	conditions.Skip(t, conditions.CannotHaveShards, conditions.Raised) // an actor's notifications stay in their partition
 	server, missing := sinktest.Postgres(t)
 	if server == nil {
 		sinktest.Skipped(t, missing)

@@ -16,8 +16,8 @@ import (
 )
 
 // watchAccount notes an account's notifications until the context ends. It resumes after an error.
-// A change of the account's owner ends the watch with Gone. The next one starts at the oldest stored
-// notification, which can be a later or an earlier one.
+// Below Level080, a change of the account's owner ends the watch with Gone. The next one starts at the oldest
+// stored notification, which can be a later or an earlier one.
 func (l load) watchAccount(ctx context.Context, account *client.Actor) {
 	for offset, position := "0", 1; ctx.Err() == nil; {
 		w, err := account.Watch(ctx, offset)

@@ -45,6 +45,9 @@ func AnySpreads(found *messages.ListShardsResponse) bool {
 
 // MoveText says how far the actors of a class have moved.
 func MoveText(class *messages.ClassShards) string {
+	if len(class.LowSpace) > 0 {
+		return "waiting for disk space in " + Partitions(shard.Groups(class.LowSpace))
+	}
 	if len(class.MovingFrom) == 0 {
 		return "finished"
 	}

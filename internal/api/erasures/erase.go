@@ -12,10 +12,10 @@ import (
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/node/query/selection"
+	"github.com/elasticcode/flow/internal/shardquery"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/erasures"
-	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -90,13 +90,13 @@ func (s *Service) delete(ctx context.Context, selected *plan) error {
 		if a.Command == nil {
 			continue
 		}
-		for _, partition := range shard.All(a.Processor.GetProcessor()) { // a former owner remembers the actor's deletion
-			if _, err := s.propose(ctx, partition, a.Command); err != nil {
+		for _, partition := range a.Shards().Itinerary(a.ID) { // a former owner remembers the actor's deletion
+			if err := s.eraseActor(ctx, partition, a.Command); err != nil {
 				return err
 			}
 		}
 	}
-	if err := selected.CheckSettled(ctx, selected.source); err != nil { // an actor may have moved between those commands
+	if err := selected.CheckRoutes(ctx, selected.source); err != nil { // a new route may have taken an actor past those commands
 		return err
 	}
 	if len(selected.Actors) > 0 { // reminders have ended, and another method may have read the state
@@ -111,6 +111,16 @@ func (s *Service) delete(ctx context.Context, selected *plan) error {
 		if len(page.Blocks)+len(page.Cached) > 0 {
 			_, err = s.propose(ctx, group, &messages.EraseRemains{Blocks: page.Blocks, Cached: page.Cached})
 		}
+		return err
+	})
+}
+
+// eraseActor erases an actor in one partition. It waits while the partition is sending or receiving the actor.
+func (s *Service) eraseActor(ctx context.Context, partition messages.GroupID, command *messages.EraseActor) error {
+	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
+	defer cancel()
+	return shardquery.AwaitLanding(bounded, func() error {
+		_, err := s.propose(ctx, partition, command)
 		return err
 	})
 }

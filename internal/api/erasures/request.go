@@ -42,8 +42,8 @@ func (s *Service) parse(ctx context.Context, m *messages.EraseRequest) (*plan, e
 	if err != nil {
 		return nil, err
 	}
-	if err := p.CheckSettled(ctx, p.source); err != nil {
+	if err := p.CheckRoutes(ctx, p.source); err != nil {
 		return nil, err
 	}
-	return p, p.AddClassActors(ctx, p.source)
+	return p, p.AddLiveClassActors(ctx, p.source)
 }

@@ -62,7 +62,7 @@ func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (
 			return nil, messages.Errorf(messages.Invalid, "", "", "the actors are too large to be written together: %d bytes (limit %d)", size, messages.MaxImportTogether)
 		}
 	}
-	if _, err := class.CheckSettled(ctx, s.reads, opImport); err != nil {
+	if _, err := class.Survey(ctx, s.reads, opImport); err != nil {
 		return nil, err
 	}
 	if response.Results, err = s.compare(ctx, class, m, actors); err != nil || m.DryRun {
@@ -70,11 +70,18 @@ func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (
 	}
 	var changed []*messages.ActorData
 	var results []*messages.ImportResult
-	shards := class.Shards()
-	for _, owner := range shards.Owners() {
+	ids := make([]string, len(actors))
+	for i, a := range actors {
+		ids[i] = a.ActorId
+	}
+	holderOf, err := class.Locate(ctx, s.reads, ids)
+	if err != nil {
+		return nil, err
+	}
+	for _, owner := range class.Shards().Holders() {
 		first := len(changed)
 		for i, r := range response.Results {
-			if shards.Owner(actors[i].ActorId) == owner && r.Outcome != messages.ImportOutcome_IMPORT_IDENTICAL && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
+			if holderOf(actors[i].ActorId) == owner && r.Outcome != messages.ImportOutcome_IMPORT_IDENTICAL && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
 				changed, results = append(changed, actors[i]), append(results, r)
 			}
 		}
@@ -82,7 +89,7 @@ func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (
 			return nil, err
 		}
 	}
-	return response, s.write(ctx, class, m, changed, results)
+	return response, s.write(ctx, class, holderOf, m, changed, results)
 }
 
 // compare returns the outcomes for the actors as they are now. The partition decides again when it writes one.
@@ -127,16 +134,16 @@ func (s *Service) compare(ctx context.Context, class *selection.Class, m *messag
 }
 
 // write proposes the actors in small commands, updates their results, and adds the counts to the audit log.
-// The actors of each owner must be adjacent.
-func (s *Service) write(ctx context.Context, class *selection.Class, m *messages.ImportRequest, actors []*messages.ActorData, results []*messages.ImportResult) (err error) {
+// The actors of each partition must be adjacent.
+func (s *Service) write(ctx context.Context, class *selection.Class, holderOf func(id string) messages.GroupID, m *messages.ImportRequest, actors []*messages.ActorData, results []*messages.ImportResult) (err error) {
 	counts := new(messages.ImportCounts)
 	for len(actors) > 0 && err == nil {
 		n, began := commandSize(actors), time.Now()
 		if m.Together {
 			n = len(actors)
 		}
-		owner := class.Shards().Owner(actors[0].ActorId)
-		if other := slices.IndexFunc(actors[:n], func(a *messages.ActorData) bool { return class.Shards().Owner(a.ActorId) != owner }); other > 0 {
+		owner := holderOf(actors[0].ActorId)
+		if other := slices.IndexFunc(actors[:n], func(a *messages.ActorData) bool { return holderOf(a.ActorId) != owner }); other > 0 {
 			n = other
 		}
 		var written []*messages.ImportResult

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/archive/export"
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -53,7 +54,7 @@ func (s *Service) export(ctx context.Context, m *messages.ExportDataRequest, sen
 	if s.snapshots == nil {
 		return messages.Errorf(messages.Unavailable, opExport, "", "this node does not support exports")
 	}
-	if err := plan.CheckShards(ctx, s.reads); err != nil { // before the audit record; Write checks the snapshots
+	if err := plan.CheckShards(ctx, s.reads); err != nil && !shard.IsMoving(err) { // before the audit record; Write checks the snapshots
 		return err
 	}
 	owner := plan.Network
@@ -63,13 +64,26 @@ func (s *Service) export(ctx context.Context, m *messages.ExportDataRequest, sen
 	if err := s.record(ctx, &messages.RecordEdit{Verb: opExport, Kind: owner.GetKind(), Name: owner.GetId(), Field: describe(m)}); err != nil {
 		return err
 	}
-	return s.snapshots(ctx, plan.Groups, func(from export.Source) error {
-		if err := send(new(messages.ExportPiece)); err != nil { // starts the heartbeats
+	for attempt := 1; ; attempt++ {
+		var isTorn bool // the snapshots disagree on where an actor is
+		err := s.snapshots(ctx, plan.Groups, func(from export.Source) error {
+			if err := send(new(messages.ExportPiece)); err != nil { // starts the heartbeats
+				return err
+			}
+			if err := plan.CheckShards(ctx, from); err != nil {
+				isTorn = shard.IsMoving(err)
+				return err
+			}
+			return plan.Write(ctx, from, began.UnixMicro(), send)
+		})
+		if !isTorn || attempt == maxSnapshots {
 			return err
 		}
-		return plan.Write(ctx, from, began.UnixMicro(), send)
-	})
+	}
 }
+
+// maxSnapshots limits how often an export takes its snapshots while actors move.
+const maxSnapshots = 5
 
 // describe returns the selectors of an export without their values, which can identify a person.
 func describe(m *messages.ExportDataRequest) string {

@@ -38,7 +38,7 @@ type class struct {
 	name      string
 	network   string // the network's ID, which a restore changes
 	route     *messages.Route
-	stay      string // identifies an actor's stay in one shard; see at
+	stay      string // identifies an actor's stay in one shard; see during
 }
 
 func (c class) shards() shardquery.Class {

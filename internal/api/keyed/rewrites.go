@@ -80,7 +80,7 @@ func (s *Actors) startRewrites(ctx context.Context, op string, c class, all *mes
 	for i, id := range all.ActorIds {
 		byOwner[shards.Owner(id)] = append(byOwner[shards.Owner(id)], i)
 	}
-	_, unsettled := shards.CheckSettled(ctx, s.query, op)
+	unsettled := shards.CheckSettled(ctx, s.query, op)
 	for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
 		if unsettled == nil {
 			err := start(owner, byOwner[owner]...)

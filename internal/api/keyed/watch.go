@@ -3,9 +3,11 @@ package keyed
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
@@ -32,33 +34,55 @@ func (s *Actors) Watch(ctx context.Context, request *connect.Request[messages.Wa
 	if err != nil {
 		return nil, err
 	}
+	from, err := c.parseOffset(m.ActorId, m.Offset)
 	// A replica waits only briefly. Each query is linearizable, because a lagging replica would not
 	// know the offset.
-	for offset, deadline := m.Offset, time.Now().Add(limit); ; {
-		page, err := s.notifications(ctx, c, m.ActorId, offset, deadline)
-		if err = cmp.Or(err, ctx.Err()); err != nil || len(page.GetNotifications()) > 0 || time.Until(deadline) < time.Millisecond {
-			return rpc.Respond(page, rpc.Annotate(ctx, err, op, subjectOf(m.Class, m.ActorId)))
+	for deadline := time.Now().Add(limit); err == nil; {
+		var page *messages.WatchActorResponse
+		page, from, err = s.notifications(ctx, c, m.ActorId, from, deadline)
+		if err = cmp.Or(err, ctx.Err()); err == nil && (len(page.GetNotifications()) > 0 || time.Until(deadline) < time.Millisecond) {
+			return rpc.Respond(c.during(from.stay).exportOffsets(page), nil)
 		}
-		offset = page.GetNextOffset()
 	}
+	return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Class, m.ActorId))
 }
 
-// notifications reads one page from the partition that has an actor. The offsets are those of clients.
-func (s *Actors) notifications(ctx context.Context, c class, id, offset string, deadline time.Time) (page *messages.WatchActorResponse, _ error) {
+// notifications reads one page from the partition that has an actor, and returns the position after it.
+func (s *Actors) notifications(ctx context.Context, c class, id string, from position, deadline time.Time) (_ *messages.WatchActorResponse, next position, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	err := c.shards().Follow(ctx, id, func(at messages.GroupID, formerLacks bool) error {
-		here := c.at(at, id)
-		own, refusal := here.importOffset(offset)
-		q := &messages.NotificationsQuery{Processor: c.processor.Id, Class: c.name, ActorId: id, Offset: own}
-		if refusal == nil {
-			q.Timeout = time.Until(deadline).Milliseconds()
-		} else if c.route == nil { // otherwise the offset may be that of another partition, which has the actor
-			return refusal
+	q := &messages.NotificationsQuery{Processor: c.processor.Id, Class: c.name, ActorId: id, Offset: from.offset, Stay: from.stay, Timeout: time.Until(deadline).Milliseconds()}
+	response, at, err := c.shards().ReadActor(ctx, s.query, id, notificationsRequest(q))
+	if err != nil {
+		return nil, next, err
+	}
+	next = position{response.Notifications.GetNextOffset(), cmp.Or(response.Stay, c.lastStay(at, id))}
+	switch {
+	case from.stay == nil:
+	case response.Stay == nil && !proto.Equal(from.stay, next.stay): // below Level080, notifications do not move
+		err = messages.Errorf(messages.Gone, "", "", "the actor has moved to another shard after this offset").
+			WithHint("watch without an offset, and then read the actor's state again")
+	case response.Stay != nil && strings.HasSuffix(from.offset, "-0"):
+		err = s.checkFormerOwners(ctx, c, at, q)
+	}
+	return response.Notifications, next, err
+}
+
+// checkFormerOwners fails if the actor was deleted in another partition after a query's offset. That matters only
+// for an offset before the first notification, because any other names its stream.
+func (s *Actors) checkFormerOwners(ctx context.Context, c class, current messages.GroupID, q *messages.NotificationsQuery) error {
+	q = proto.CloneOf(q)
+	q.Former, q.Timeout = true, 0
+	for _, stay := range c.stays(q.ActorId) {
+		if partition := messages.GroupID(stay.Partition); stay.Arrived >= q.Stay.Arrived && partition != current {
+			if _, err := s.query(ctx, c.shards().Address(partition, false, notificationsRequest(q))); err != nil {
+				return err
+			}
 		}
-		response, err := s.query(ctx, c.shards().Address(at, formerLacks, &messages.QueryRequest{Query: &messages.QueryRequest_Notifications{Notifications: q}}))
-		page = here.exportOffsets(response.GetNotifications())
-		return cmp.Or(err, refusal)
-	})
-	return page, err
+	}
+	return nil
+}
+
+func notificationsRequest(q *messages.NotificationsQuery) *messages.QueryRequest {
+	return &messages.QueryRequest{Query: &messages.QueryRequest_Notifications{Notifications: q}}
 }

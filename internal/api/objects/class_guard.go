@@ -151,7 +151,7 @@ func (o *Service) checkAtHome(ctx context.Context, need newNeed) error {
 	c := need.class
 	isSpread := shard.Spreads(c.Route)
 	if !isSpread {
-		if _, err := c.CheckSettled(ctx, o.queryLatest, opMove); !errors.Is(err, messages.Unavailable) {
+		if err := c.CheckSettled(ctx, o.queryLatest, opMove); !errors.Is(err, messages.Unavailable) {
 			return err
 		}
 	}

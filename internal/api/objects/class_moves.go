@@ -51,10 +51,12 @@ func (o *Service) describeMove(ctx context.Context, class shardquery.Class, all 
 		if info.Actors[i] = m.GetActors(); mayList {
 			info.HeldBack = append(info.HeldBack, m.GetBusy()...)
 		}
+		info.LowSpace = append(info.LowSpace, m.GetLowSpace()...)
 		if int(m.GetVersion()) == len(class.Route.GetWidths()) {
 			idle = append(idle, m.GetIdle())
 		}
 	}
+	info.LowSpace = slices.Compact(slices.Sorted(slices.Values(info.LowSpace)))
 	if slices.Sort(info.HeldBack); len(info.MovingFrom) > 0 && len(idle) > 0 {
 		info.Idle = slices.Min(idle)
 	}

@@ -86,18 +86,22 @@ func allClasses(view kv.View) (all []*selection.Class) {
 	}
 }
 
-// CheckShards returns an error if an export could miss or repeat an actor. Its kind is Unavailable during a move.
+// CheckShards returns an error if an export could miss or repeat an actor. If another read of the shards may
+// succeed, because an actor was just changing its shard, the error satisfies shard.IsMoving.
 func (p *Plan) CheckShards(ctx context.Context, from selection.Querier) error {
 	exported := p.classes
 	if !p.request.All {
 		exported = p.selected.Classes()
 	}
 	for _, c := range exported {
-		surplus, err := c.CheckSettled(ctx, from, op)
+		survey, err := c.Survey(ctx, from, op)
 		if err != nil {
 			return err
 		}
-		if surplus != 0 {
+		if !survey.Consistent {
+			return shard.Unsettled(op, c.FullName()).WithCode(messages.ErrorCode_ACTOR_MOVING)
+		}
+		if surplus := survey.Surplus; surplus != 0 {
 			return messages.Errorf(messages.Conflict, op, "class "+c.FullName(), "the numbers of actors that its shards have sent and received differ by %d, so actors may be missing or repeated", max(surplus, -surplus))
 		}
 	}

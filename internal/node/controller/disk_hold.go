@@ -20,7 +20,7 @@ const (
 	ballastRetry = time.Minute
 )
 
-// SpaceWatcher stops calls from starting while disks are full.
+// SpaceWatcher stops calls from starting while disks are full, and actors from moving to disks that are low on space.
 type SpaceWatcher struct {
 	Place    *host.Place
 	Boundary host.Boundary
@@ -50,6 +50,7 @@ func (w *SpaceWatcher) Run(ctx context.Context) {
 		for _, rep := range w.Replicas.All() {
 			if rep.Partition != nil && (full || rep.IsLeader()) {
 				w.updateHold(ctx, rep)
+				w.updateLowSpace(ctx, rep)
 			}
 		}
 		select {
@@ -91,5 +92,26 @@ func (w *SpaceWatcher) updateHold(ctx context.Context, rep *replica.Replica) {
 		w.Log.Error("disk full: no call starts until space is free", "event", "disk_hold_started", "group", group, "servers", strings.Join(voters, ","))
 	default:
 		w.Log.Info("calls start again", "event", "disk_hold_ended", "group", group)
+	}
+}
+
+// updateLowSpace records in a partition that this node leads whether moves to it must wait.
+func (w *SpaceWatcher) updateLowSpace(ctx context.Context, rep *replica.Replica) {
+	var on, supported bool
+	_ = rep.View(func(view kv.View, _ uint64) error { // an unreadable replica is skipped
+		on, supported = partition.LowSpace(view, rep.ID())
+		return nil
+	})
+	if !supported || !rep.IsLeader() || rep.HasShortVoter() == on {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
+	defer cancel()
+	c, err := messages.NewCommand(&messages.SetLowSpace{Partition: uint32(rep.ID()), On: !on})
+	if err == nil {
+		_, _, err = rep.Propose(ctx, c)
+	}
+	if err != nil {
+		w.Log.Debug("cannot record whether disk space is low", "group", rep.ID().Name(), "error", err)
 	}
 }

@@ -121,7 +121,7 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 		}
 		return err
 	case *messages.QueryRequest_Move:
-		to.Move = partition.DescribeMove(view, classOf(q.Move), now)
+		to.Move = partition.DescribeMove(view, q.Move, now)
 	case *messages.QueryRequest_ActorData:
 		to.ActorData = partition.ActorData(view, q.ActorData, now)
 	case *messages.QueryRequest_Erasable:
@@ -136,7 +136,7 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 		return err
 	case *messages.QueryRequest_Notifications:
 		page, err := partition.Notifications(view, q.Notifications)
-		to.Notifications = page
+		to.Notifications, to.Stay = page, partition.NotificationsStay(view, q.Notifications)
 		return err
 	case *messages.QueryRequest_Items:
 		page, err := partition.Items(view, q.Items)

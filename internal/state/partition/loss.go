@@ -11,8 +11,8 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition/durable"
-	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/moves"
+	"github.com/elasticcode/flow/internal/state/partition/reruns"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
@@ -101,9 +101,10 @@ func (m *Machine) WriteOff(tx kv.Tx, index uint64, now int64, loss Loss) (a Affe
 		return a, err
 	}
 	ctx := newContext(tx, m.Group, now, &m.recent)
-	ctx.ReceivePlaceholder = gates.DeliverPlaceholder
 	ctx.Begin()
 	a.Coming = moves.SettleMoves(ctx, loss.Partition)
+	reruns.DropPieces(ctx, loss.Partition)
+	journal.DropRemoteHeirs(tx, loss.Partition)
 	durable.RepeatAnswers(ctx, loss.Partition)
 	slots.WriteOffLoans(ctx, loss.Partition)
 	ctx.Changed = true // it sets timers

@@ -20,6 +20,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/queues"
 	"github.com/elasticcode/flow/internal/state/partition/requests"
+	"github.com/elasticcode/flow/internal/state/partition/reruns"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/sinks"
@@ -143,7 +144,7 @@ var errNotOurs = errors.New("not a partition command")
 var handlers = func() map[messages.CommandType]apply.Command {
 	all := map[messages.CommandType]apply.Command{}
 	for _, c := range slices.Concat(own, calls.Commands, actorindex.Commands, actorimport.Commands, gates.Commands, queues.Commands, schedules.Commands, workflows.Commands,
-		durable.Commands, erasure.Commands, letters.Commands, limits.Commands, moves.Commands, requests.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
+		durable.Commands, erasure.Commands, letters.Commands, limits.Commands, moves.Commands, requests.Commands, reruns.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
 		all[c.Type] = c
 	}
 	return all

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/messages"
@@ -25,11 +27,12 @@ func MoveOf(view kv.View, name move.Name) *messages.ShardMove {
 }
 
 // DescribeMove is like MoveOf, but adds the details that people need, and never returns nil.
-func DescribeMove(view kv.View, name move.Name, now int64) *messages.ShardMove {
-	m := new(messages.ShardMove)
+func DescribeMove(view kv.View, q *messages.MoveQuery, now int64) *messages.ShardMove {
+	name, m := move.Name{Processor: q.Processor, Class: q.Class}, new(messages.ShardMove)
 	if c := move.Load(view, name); c != nil {
 		m = MoveOf(view, name)
 		m.Idle = time.UnixMicro(now).Sub(time.UnixMicro(min(c.Advanced, now))).Milliseconds()
+		m.ReleasedTo, m.ReleasedFrom, m.LowSpace = c.ReleasedTo, c.ReleasedFrom, moves.WaitsForSpace(view, c)
 		for _, id := range c.InTransit(view, nil, maxTransits) {
 			if t := c.Transit(view, id); t.Leaves != 0 && t.ReportedBusy != 0 && !t.Frozen && len(m.Busy) < maxBusy {
 				m.Busy = append(m.Busy, id)
@@ -38,6 +41,18 @@ func DescribeMove(view kv.View, name move.Name, now int64) *messages.ShardMove {
 	}
 	if class, ok := actor.FindClass(view, name.Processor, name.Class); ok {
 		m.Actors = int64(class.Actors)
+		copies := newCopyReader(view, name, class.Scope)
+		for _, id := range q.ActorIds {
+			if copies.has(id) {
+				m.Present = append(m.Present, id)
+			}
+		}
 	}
+	m.PerActor = apply.LoadPartition(view).Level >= messages.Level080
 	return m
+}
+
+// LowSpace reports whether moves to a partition wait for disk space, and whether all its replicas support that.
+func LowSpace(view kv.View, group messages.GroupID) (on, supported bool) {
+	return move.IsLowOnSpace(view, group), apply.LoadPartition(view).Level >= messages.Level080
 }

@@ -150,6 +150,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return moves.RelayHeldReads(ctx, t, budget)
 	case timer.AdmitHeld:
 		return moves.AdmitHeld(ctx, t, budget)
+	case timer.FindCycle:
+		return calls.StartCycleSearch(ctx, t)
 	case timer.BuildIndex:
 		return actorindex.BuildIndex(ctx, t, budget)
 	case timer.LoadIndex:

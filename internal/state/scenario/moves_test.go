@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/scenario/script"
 	"github.com/elasticcode/flow/messages"
@@ -69,8 +70,10 @@ func (w *moveWalk) run() {
 			actor := w.actor()
 			w.readFrom[w.named] = w.applied[actor]
 			w.play("submit Cart.total as=c%d args=(%s, %d)", w.named, actor, w.named)
-		case n < 66:
+		case n < 63:
 			w.finishOne()
+		case n < 66:
+			w.setLowSpace(1+w.random.IntN(walkPartitions), w.random.IntN(2) == 0)
 		case n < 72:
 			w.disturb("delay %s")
 		case n < 82:
@@ -89,9 +92,16 @@ func (w *moveWalk) run() {
 		}
 	}
 	w.sleeper = ""
+	for p := 1; p <= walkPartitions; p++ {
+		w.setLowSpace(p, false)
+	}
 	for w.releaseAll(); w.finishOne(); {
 	}
 	w.checkEnd()
+}
+
+func (w *moveWalk) setLowSpace(partition int, on bool) {
+	w.play("apply p%d SetLowSpace partition=%[1]d on=%t", partition, on)
 }
 
 func (w *moveWalk) write() {
@@ -160,7 +170,7 @@ func (w *moveWalk) add(start *messages.Start, writes int, sender string, number 
 		w.t.Fatalf("%s gets call %d of %s, want call %d", actor, number, sender, w.received[pair])
 	}
 	w.applied[actor]++
-	changes := &messages.Changes{State: fmt.Appendf(nil, `{"Writes":%d}`, writes+1)}
+	changes := &messages.Changes{State: fmt.Appendf(nil, `{"Writes":%d}`, writes+1), Notifications: []string{fmt.Sprint(writes + 1)}}
 	if actor == "ben" && w.entries[actor] < 12 { // its map needs several messages
 		for range 3 {
 			w.entries[actor]++
@@ -186,6 +196,13 @@ func (w *moveWalk) checkEnd() {
 	}
 	if i := slices.IndexFunc(w.calls(), func(c *messages.Call) bool { return c.State != messages.CallState_FINISHED }); i >= 0 {
 		w.t.Errorf("call %s is %s", w.names.of(w.calls()[i]), w.describeCall(w.calls()[i]))
+	}
+	s := story{w.world, w.t}
+	for actor, writes := range w.applied {
+		i := slices.IndexFunc(w.partitions(), func(g *group) bool { return s.stateIn(g.id, actor) == moves.Here })
+		if got, _, _ := s.watch(w.partitions()[i].id, actor, "0", nil); len(got) != writes || got[writes-1] != fmt.Sprint(writes) {
+			w.t.Errorf("%s has the notifications %v after %d writes", actor, got, writes)
+		}
 	}
 	var sent, received uint64
 	for _, g := range w.partitions() {

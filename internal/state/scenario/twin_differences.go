@@ -26,7 +26,6 @@ var explanations = map[string]func(*mismatch) bool{
 	"escapes":   func(m *mismatch) bool { return m.twin.hasEscapedCalls() },
 	"reminders": func(m *mismatch) bool { return matches(m.extra, `: cancelled`) && m.twin.hasMovedReminder() },
 	"clocks":    func(m *mismatch) bool { return matches(m.extra, `with \[event `) && m.twin.hasTiedBackfill() },
-	"reruns":    func(m *mismatch) bool { return matches(m.extra, `^refused.*the actor has moved to another shard`) },
 	"deadlocks": func(m *mismatch) bool {
 		return matches(m.missing, `failed, deadlock`) && m.twin.hasOpenCallsInTwoShards()
 	},

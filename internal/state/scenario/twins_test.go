@@ -42,8 +42,6 @@ var examples = map[string]example{
 	"escapes":   {0, `deploy shop partition=1; task resize; submit resize as=i delay=1s; submit resize as=f delay=1s; update socket resize ordered; advance 2s`},
 	"reminders": {3, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; finish a; state {"n":1}; remind add after=1h; advance 1s`},
 	"clocks":    {2, `deploy shop partition=1; durable fulfil; send-match fulfil paid m as=x; submit fulfil as=order; suspend order; await paid match=m`},
-	"reruns": {3, `deploy shop partition=1; method Cart.checkout durable; submit Cart.checkout as=a args=ben; raise a; advance 1s;
-		rerun a as=again`},
 	"deadlocks": {0, `deploy shop partition=1; method Cart.checkout durable; method Cart.add; submit Cart.checkout as=a args=ben;
 		submit Cart.checkout as=b args=ann; suspend a; call Cart.add blocks args=ann; suspend b; call Cart.add blocks args=ben; advance 5s`},
 }

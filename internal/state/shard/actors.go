@@ -34,10 +34,10 @@ func Moving(class, actor string) *messages.Error {
 // IsMoving reports whether an error is a result of Moving.
 func IsMoving(err error) bool { return messages.CodeOf(err) == messages.ErrorCode_ACTOR_MOVING }
 
-// Unsettled returns the refusal of an operation that must wait until no actor of a class is moving.
+// Unsettled returns the refusal of an operation that a class's move prevents for now.
 func Unsettled(op, class string) *messages.Error {
 	return messages.Errorf(messages.Unavailable, op, "class "+class, "its actors are moving between shards").
-		WithHint("try again when `flowcli ls shards` shows neither a move nor an actor that is held back")
+		WithHint("try again shortly; `flowcli ls shards` shows the move")
 }
 
 // BatchRefused returns the refusal of a batch for a spread class. The clients of release 0.7.0 match the

@@ -45,13 +45,9 @@ var Differences = []Difference{
 		Text: "The others take back the slots that it has borrowed within ten seconds. Its calls may still run, and exceed `-w`."},
 	{Name: "sources", Subject: "[Sources](../guides/sources.md)", Test: "TestAnyShardCanBlockASource",
 		Text: "A source pauses when any shard has too many waiting calls, so three shards can hold three times as many."},
+	{Name: "deadlocks", Subject: "Calls in different shards that wait for each other",
+		Text: "One call fails with `deadlock` after a second or two, and it may be another one than without shards."},
 
-	{Name: "reruns", Temporary: true, Subject: "A failed durable method whose actor has moved",
-		Text: "Flow refuses to rerun, repair or redrive it. Call the method again."},
-	{Name: "deadlocks", Temporary: true, Subject: "Calls in different shards that wait for each other",
-		Text: "Neither fails with `deadlock`. `flowcli explain call` and `flowcli doctor` report the cycle, and you cancel one of the calls."},
-	{Name: "watchers", Temporary: true, Subject: "Watching an actor that moves", Test: "TestOnlyTheWatchersOfAnActorThatMovesAreGone",
-		Text: "The watcher gets the error `GONE`. Watch again without an offset, and read the state."},
 	{Name: "lanes", Temporary: true, Subject: "The API method [`Tasks/Send`](../reference/api.md#taskssend)", Test: "TestNoItemOfASpreadLaneSucceedsAfterOneThatMustBeResent",
 		Text: "If an item must be resent, the request's later items for the same socket are skipped or fail with `UNAVAILABLE`, also in other shards. " +
 			"Resend them with the same idempotency keys."},

@@ -86,13 +86,12 @@ const (
 	NeedsOrder       ShardReason = "tasks have an order, and keys conflict, only within a shard"
 	RefusedByShards  ShardReason = "shards refuse a batch of methods and a processor's rate limit"
 	CountsPerShard   ShardReason = "slots, concurrency, retention and log entries apply to each shard"
-	DeadlockOfActors ShardReason = "a deadlock across shards is only reported"
 	CannotHaveShards ShardReason = "the test needs a given partition or an older feature level"
 )
 
 func isShardReason(reason any) bool {
 	typed, _ := reason.(ShardReason)
-	return slices.Contains([]ShardReason{NeedsOrder, RefusedByShards, CountsPerShard, DeadlockOfActors, CannotHaveShards}, typed)
+	return slices.Contains([]ShardReason{NeedsOrder, RefusedByShards, CountsPerShard, CannotHaveShards}, typed)
 }
 
 // These checks apply to the final state with every seed.

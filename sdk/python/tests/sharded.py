@@ -21,7 +21,6 @@ class Reason(enum.Enum):
     NEEDS_ORDER = "tasks have an order, and keys conflict, only within a shard"
     REFUSED_BY_SHARDS = "shards refuse a batch of methods and a processor's rate limit"
     COUNTS_PER_SHARD = "slots, concurrency, retention and log entries apply to each shard"
-    DEADLOCK_OF_ACTORS = "a deadlock across shards is only reported"
     CANNOT_HAVE_SHARDS = "the test needs a given partition"
 
 

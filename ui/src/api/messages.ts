@@ -2087,6 +2087,7 @@ export interface ClassShards {
   movingFrom?: number[];
   heldBack?: string[];
   idle?: string;
+  lowSpace?: number[];
 }
 
 export interface GetHistoryRequest {

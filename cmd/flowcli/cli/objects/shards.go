@@ -79,6 +79,10 @@ func awaitMoves(ctx context.Context, c *cli.CLI, net *client.Client, processor s
 		}
 		isDue := time.Since(printed) > progressInterval
 		for _, class := range found.Classes {
+			if len(class.LowSpace) > 0 {
+				return messages.Errorf(messages.Exhausted, "move the actors of", "class "+class.Class, "the move is %s, and will continue in the background", view.MoveText(class)).
+					WithHint("to see which disks are low on space, run: flowcli doctor")
+			}
 			if view.IsStuck(class) || isMoving(class) && time.Since(answered) > shardTimeout {
 				return messages.Errorf(messages.Deadline, "move the actors of", "class "+class.Class, "the move has been stopped or had an unreachable shard for %v, and will continue in the background", shardTimeout).
 					WithHint("it needs a quorum in every partition; to see which one lacks it, run: flowcli network")

@@ -158,6 +158,8 @@ func Examine(ctx context.Context, say view.Wording, network *client.Client) ([]F
 	}
 	findings = append(findings, examineProcessors(say, processors)...)
 	findings = append(findings, examineBuilds(info.BuildProblems, processors)...)
+	moves := examineMoves(processors, listerOf(ctx, network))
+	findings, work.Warnings = append(findings, moves...), append(work.Warnings, moves...)
 	findings = append(findings, examineShards(ctx, network, info, processors)...)
 	dead, err := network.ListDead(ctx, &messages.ListDeadRequest{Rows: 100})
 	if err != nil {

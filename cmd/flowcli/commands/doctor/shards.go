@@ -23,10 +23,10 @@ func listerOf(ctx context.Context, network *client.Client) shardLister {
 	}
 }
 
-// examineShards reports the shards that are not open, the moves that have stopped, deadlocks, and the partitions that need shards.
+// examineShards reports the shards that are not open, deadlocks, and the partitions that need shards.
 func examineShards(ctx context.Context, network *client.Client, info *messages.NetworkInfo, processors []*messages.Object) []Finding {
 	list := listerOf(ctx, network)
-	return slices.Concat(examineUnopenedShards(processors), examineMoves(processors, list), examineDeadlocks(ctx, network, processors, list),
+	return slices.Concat(examineUnopenedShards(processors), examineDeadlocks(ctx, network, processors, list),
 		examineCeilings(info, processors, list))
 }
 
@@ -41,14 +41,17 @@ func examineShardsInOutage(ctx context.Context, network *client.Client, info *me
 	return slices.Concat(examineUnopenedShards(listed.GetObjects()), examineMoves(listed.GetObjects(), listerOf(ctx, network)), examineCeilings(info, nil, nil))
 }
 
-// examineMoves reports the classes whose move does not advance.
+// examineMoves reports the classes whose move waits for disk space or does not advance.
 func examineMoves(processors []*messages.Object, list shardLister) (findings []Finding) {
 	for _, o := range processors {
 		if !shard.IsSharded(o.GetProcessor()) {
 			continue
 		}
 		for _, class := range list(o).GetClasses() {
-			if view.IsStuck(class) {
+			if len(class.LowSpace) > 0 {
+				findings = append(findings, Finding{"class " + o.Name + "." + class.Class, Warn, "the move of its actors is " + view.MoveText(class),
+					"free space on the servers that store it, and the move continues; to see them, run: flowcli ls shards " + o.Name})
+			} else if view.IsStuck(class) {
 				findings = append(findings, Finding{"class " + o.Name + "." + class.Class, Warn,
 					fmt.Sprintf("its actors are %s, but the move has not advanced for %d seconds, so their calls wait", view.MoveText(class), class.Idle/1000),
 					"a move needs a quorum in every partition; to see which one lacks it, run: flowcli network"})

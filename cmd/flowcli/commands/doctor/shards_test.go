@@ -60,6 +60,17 @@ func TestACrowdedPartitionNamesItsProcessorAndTheCommands(t *testing.T) {
 	}
 }
 
+func TestAMoveThatWaitsForDiskSpaceIsReportedImmediately(t *testing.T) {
+	shop := &messages.Object{Name: "shop", Spec: &messages.Object_Processor{Processor: &messages.Processor{ShardPartitions: []uint32{1, 2}}}}
+	findings := examineMoves([]*messages.Object{shop}, func(*messages.Object) *messages.ListShardsResponse {
+		return &messages.ListShardsResponse{Classes: []*messages.ClassShards{{Class: "Cart", MovingFrom: []uint32{1}, LowSpace: []uint32{2}}}}
+	})
+	const want = "the move of its actors is waiting for disk space in partition 2"
+	if len(findings) != 1 || findings[0].Details != want {
+		t.Errorf("got %v, want only: %s", findings, want)
+	}
+}
+
 func TestOnlyAMoveThatDoesNotAdvanceIsReported(t *testing.T) {
 	shop := &messages.Object{Name: "shop", Spec: &messages.Object_Processor{Processor: &messages.Processor{ShardPartitions: []uint32{1, 2}}}}
 	findings := examineMoves([]*messages.Object{shop}, func(*messages.Object) *messages.ListShardsResponse {

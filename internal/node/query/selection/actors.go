@@ -69,10 +69,14 @@ func (c *Class) Shards() shardquery.Class {
 	return shardquery.Class{Processor: c.Processor, Name: c.Name, Route: c.Route}
 }
 
-// CheckSettled calls [shardquery.Class.CheckSettled]. Read and Scan ask only the owners, so their callers must
-// call it first.
-func (c *Class) CheckSettled(ctx context.Context, from Querier, op string) (surplus int64, _ error) {
-	return c.Shards().CheckSettled(ctx, queryOf(from), op)
+// Survey calls [shardquery.Class.Survey]. Callers of Read and Scan must call it first.
+func (c *Class) Survey(ctx context.Context, from Querier, op string) (shardquery.Survey, error) {
+	return c.Shards().Survey(ctx, queryOf(from), op)
+}
+
+// Locate calls [shardquery.Class.Locate].
+func (c *Class) Locate(ctx context.Context, from Querier, ids []string) (func(id string) messages.GroupID, error) {
+	return c.Shards().Locate(ctx, queryOf(from), ids)
 }
 
 func queryOf(from Querier) shardquery.Query {
@@ -88,15 +92,19 @@ type Visitor func(a *messages.ActorData, now int64) error
 // Read visits the actors with the IDs in order, including missing ones. If states is not nil, it has a
 // state for each ID, whose unique values are checked.
 func (c *Class) Read(ctx context.Context, from Querier, ids []string, states [][]byte, visit Visitor) error {
-	shards, positions := c.Shards(), make(map[string]int, len(ids))
+	holderOf, err := c.Locate(ctx, from, ids)
+	if err != nil {
+		return err
+	}
+	positions := make(map[string]int, len(ids))
 	for i, id := range ids {
 		positions[id] = i
 	}
-	return mergeShards(shards.Owners(), func(id string) int { return positions[id] }, visit, func(owner messages.GroupID, visit Visitor) error {
+	return mergeShards(c.Shards().Holders(), func(id string) int { return positions[id] }, visit, func(owner messages.GroupID, visit Visitor) error {
 		var own []string
 		var ownStates [][]byte
 		for i, id := range ids {
-			if shards.Owner(id) == owner {
+			if holderOf(id) == owner {
 				own, ownStates = append(own, id), append(ownStates, states[min(i, len(states)):min(i+1, len(states))]...)
 			}
 		}
@@ -121,7 +129,7 @@ func (c *Class) Scan(ctx context.Context, from Querier, where *messages.ActorFil
 	if where != nil {
 		return c.find(ctx, from, where, visit)
 	}
-	owners := c.Shards().Owners()
+	owners := c.Shards().Holders()
 	if plant.On(plant.ExportOfHomeAlone) {
 		owners = owners[:1]
 	}
@@ -129,8 +137,17 @@ func (c *Class) Scan(ctx context.Context, from Querier, where *messages.ActorFil
 }
 
 func (c *Class) scanIn(ctx context.Context, from Querier, owner messages.GroupID, visit Visitor) error {
+	var previous *messages.ActorData
+	visitPresent := func(a *messages.ActorData, now int64) error {
+		continues := previous != nil && previous.ActorId == a.ActorId
+		if isArriving := !Exists(a) && !continues; isArriving { // its former owner has the current copy
+			return nil
+		}
+		previous = a
+		return visit(a, now)
+	}
 	for q := new(messages.ActorDataQuery); ; {
-		page, err := c.visitPage(ctx, from, owner, q, visit)
+		page, err := c.visitPage(ctx, from, owner, q, visitPresent)
 		if err != nil || page.Last {
 			return err
 		}

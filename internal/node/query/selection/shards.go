@@ -80,13 +80,33 @@ func (s *Selection) Classes() (all []*Class) {
 	return all
 }
 
-// CheckSettled returns an error of kind Unavailable if actors of a selected class are moving, or have moved
-// since Parse.
-func (s *Selection) CheckSettled(ctx context.Context, from Querier) error {
+// CheckRoutes returns an error of kind Unavailable if the route of a selected class has changed since Parse, or
+// if its shards cannot work on single actors during a move.
+func (s *Selection) CheckRoutes(ctx context.Context, from Querier) error {
 	for _, c := range s.Classes() {
-		if _, err := c.CheckSettled(ctx, from, s.op); err != nil {
+		if _, err := c.Survey(ctx, from, s.op); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// AddLiveClassActors is like AddClassActors for partitions that can change meanwhile. It fails with Unavailable if an
+// actor has changed its shard, because the scan may have missed that actor.
+func (s *Selection) AddLiveClassActors(ctx context.Context, from Querier) error {
+	if s.Class == nil {
+		return nil
+	}
+	before, err := s.Class.Survey(ctx, from, s.op)
+	if err == nil {
+		err = s.AddClassActors(ctx, from)
+	}
+	if err != nil {
+		return err
+	}
+	after, err := s.Class.Survey(ctx, from, s.op)
+	if err == nil && (!before.Consistent || after.Handovers != before.Handovers) {
+		return s.Class.Shards().Unsettled(s.op)
+	}
+	return err
 }

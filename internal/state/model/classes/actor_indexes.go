@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model/auditlog"
 	"github.com/elasticcode/flow/internal/state/model/deployed"
+	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
@@ -153,7 +154,7 @@ func ResendIndexes(c Context, o *messages.Object) {
 // removeClass deletes the state and the indexes of a class.
 func removeClass(c Context, o *messages.Object, class string) {
 	saveIndexes(c, o, slices.DeleteFunc(Indexes(c, o.Id), func(d *messages.DeclaredIndex) bool { return d.Class == class }))
-	sendToShards(c, o, &messages.RemoveClass{Processor: o.Id, Class: class})
+	shards.RemoveClass(c, o, class)
 }
 
 // UnusedIndexes returns the indexes that neither a processor's current code declares, nor its pending

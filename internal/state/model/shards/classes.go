@@ -3,6 +3,8 @@ package shards
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model/apply"
 	"github.com/elasticcode/flow/internal/state/model/store"
@@ -116,7 +118,8 @@ func announceClass(c Context, method *messages.Object) {
 // classConfiguration returns what partitions need to know about a class, or nil if it has never left home.
 func classConfiguration(view kv.View, processor string, r *messages.ClassRoute) *messages.ConfigureClass {
 	p := store.Load(view, messages.Kind_KIND_PROCESSOR, processor).GetProcessor()
-	m := &messages.ConfigureClass{Processor: processor, Class: r.Class, Sockets: r.Sockets, Route: &messages.Route{Partitions: p.ShardPartitions, Widths: r.Widths}}
+	m := &messages.ConfigureClass{Processor: processor, Class: r.Class, Sockets: r.Sockets, Route: &messages.Route{Partitions: p.ShardPartitions, Widths: r.Widths},
+		Removals: r.Removals}
 	if shard.Version(m.Route) == 0 {
 		return nil
 	}
@@ -126,11 +129,28 @@ func classConfiguration(view kv.View, processor string, r *messages.ClassRoute) 
 	return m
 }
 
-func sendToAll(c apply.Context, m *messages.ConfigureClass) {
+func sendToAll(c apply.Context, m proto.Message) {
 	_, partitions, _ := store.Network(c)
 	for to := messages.GroupID(1); to <= messages.GroupID(partitions); to++ {
 		c.Send(to, m)
 	}
+}
+
+// RemoveClass deletes the actors of a class. If they can be moving, all partitions count the removal, because any
+// of them can become a shard.
+func RemoveClass(c apply.Context, processor *messages.Object, class string) {
+	m, key := &messages.RemoveClass{Processor: processor.Id, Class: class}, store.ClassRouteKey(processor.Id, class)
+	r := store.ReadRecord(c, key, new(messages.ClassRoute))
+	if store.FeatureLevel(c) < messages.Level080 || len(r.Widths) == 0 || classConfiguration(c, processor.Id, r) == nil {
+		for _, to := range shard.All(processor.GetProcessor()) {
+			c.Send(to, m)
+		}
+		return
+	}
+	r.Removals++
+	c.Set(key, store.Encode(r))
+	m.Removals = r.Removals
+	sendToAll(c, m)
 }
 
 // IntroduceClasses sends the routes of all classes to a partition that is new, or that has lost them.

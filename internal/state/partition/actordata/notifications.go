@@ -60,7 +60,8 @@ func DeleteNotifications(ctx *apply.Context, id keyed.ID) {
 func ForgetDeletion(ctx *apply.Context, t timer.Timer) {
 	id, _ := keyed.ReadID([]byte(t.Target[8:]))
 	if feed := actor.LoadFeed(ctx.Tx, id); feed.Deleted == t.Number() {
-		actor.Feed{Created: feed.Created}.Save(ctx.Tx, id)
+		feed.Deleted = 0
+		feed.Save(ctx.Tx, id)
 	}
 }
 

@@ -64,7 +64,7 @@ func ImportActors(ctx *apply.Context, c *messages.ImportActors) (*messages.Reply
 	}
 	seen := make(map[string]bool, len(c.Actors))
 	for _, a := range c.Actors {
-		if calls.CheckActorHere(ctx, name, a.ActorId) != nil { // a whole move has passed since the sender looked
+		if calls.CheckActorHere(ctx, name, a.ActorId) != nil { // it is on its way, or has moved since the sender looked
 			return nil, shard.Unsettled(opImport, c.Class)
 		}
 		if seen[a.ActorId] {

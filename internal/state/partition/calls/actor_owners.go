@@ -114,8 +114,7 @@ func isActorMoving(ctx *apply.Context, id keyed.ID) bool {
 	return c != nil && !c.Settled() && (c.Owner(id.Name) != ctx.Group || c.Transit(ctx.Tx, id.Name).IsStored())
 }
 
-// CheckRerunOwner rejects the rerun of a method whose actor has moved. A rerun stays with the journal or the
-// code of its original.
+// CheckRerunOwner rejects the rerun of a method whose actor has moved, for a rerun that cannot be relayed.
 func CheckRerunOwner(ctx *apply.Context, op string, k *socket.Socket, old *call.Record) *messages.Error {
 	if c := ClassRoute(ctx, k); c != nil && c.Owner(old.MailboxKey) != ctx.Group {
 		return messages.Errorf(messages.Conflict, op, "call "+old.ID().String(), "the actor has moved to another shard since this call, whose history cannot follow it").
@@ -146,8 +145,9 @@ func CheckActorHere(ctx *apply.Context, name move.Name, actorID string) *message
 }
 
 // CheckSettled rejects an import or an erasure while an actor of the class may be moving to or from this partition.
+// From Level080 on, only the command's own actors matter.
 func CheckSettled(ctx *apply.Context, op string, name move.Name) *messages.Error {
-	if c := move.Load(ctx.Tx, name); c != nil && !c.Settled() {
+	if c := move.Load(ctx.Tx, name); c != nil && !c.Settled() && ctx.Partition.Level < messages.Level080 {
 		return shard.Unsettled(op, name.Class)
 	}
 	return nil

@@ -25,7 +25,7 @@ import (
 
 // Commands lists the commands that enqueue batches and complete calls.
 var Commands = []apply.Command{apply.On(EnqueueBatch), apply.On(Complete), apply.On(CompleteBatch),
-	apply.On(AppendItems), apply.On(ConfigureKey), apply.On(SetState), apply.On(BlockParent), apply.Always(RemoveClass),
+	apply.On(AppendItems), apply.On(ConfigureKey), apply.On(SetState), apply.On(BlockParent), apply.Always(FindCycle),
 	apply.On(RewriteActors), apply.On(Resolve)}
 
 // Complete ends an attempt. It has an effect only while the slot holds the lease for that attempt,

@@ -21,8 +21,8 @@ const maxSearch = 256
 // EndDeadlocks checks, later in the command, whether a call that has started to wait now waits for
 // itself. In each such cycle, it fails the first call that waits for a key.
 //
-// The search reads only this partition. Step.Holds covers cycles that pass through others. If a cycle
-// includes a call that waits for its actor to leave this partition, that call fails instead.
+// The search reads only this partition. If a cycle includes a call that waits for its actor to leave this
+// partition, that call fails instead. Step.Holds and cycles.go cover the cycles that pass through others.
 func EndDeadlocks(ctx *apply.Context, id messages.CallID) {
 	ctx.Later(func() {
 		s := search{ctx: ctx, start: id, returns: map[messages.CallID]bool{}}
@@ -32,6 +32,9 @@ func EndDeadlocks(ctx *apply.Context, id messages.CallID) {
 		}
 		for _, wait := range s.heldVictims {
 			ctx.Moves.FailHeld(ctx, wait.Class, wait.Held)
+		}
+		if s.leavesPartition && ctx.Partition.Level >= messages.Level080 {
+			searchLater(ctx, id)
 		}
 	})
 }
@@ -77,6 +80,8 @@ type search struct {
 	victims []*call.Record
 
 	heldVictims []move.Wait
+
+	leavesPartition bool // another partition may know further waits
 }
 
 // visit reports whether a call is the start, or waits for it. pastKey is set if the path to the call
@@ -96,6 +101,7 @@ func (s *search) visit(id messages.CallID, pastKey bool) bool {
 func (s *search) follow(id messages.CallID, pastKey bool) (returns bool) {
 	var next []messages.CallID
 	if id.Partition() != s.ctx.Group {
+		s.leavesPartition = true
 		next = append(wait.Blockers(s.ctx.Tx, id, messages.MaxWaits), s.followHeld(id)...)
 	} else if place, ok := call.Find(s.ctx.Tx, id); ok {
 		rec := call.At(s.ctx.Tx, place)
@@ -107,6 +113,7 @@ func (s *search) follow(id messages.CallID, pastKey bool) (returns bool) {
 		}
 		next = awaitedBy(s.ctx, rec)
 		if rec.Held == messages.Hold_HOLD_MOVING || canBlock(s.ctx, rec) {
+			s.leavesPartition = s.leavesPartition || s.ctx.Partition.Level >= messages.Level080 && len(otherShards(s.ctx, rec)) > 0
 			next = append(next, s.followHeld(id)...)
 		}
 	}

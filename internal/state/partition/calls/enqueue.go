@@ -208,7 +208,7 @@ func Wait(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	WaitHere(ctx, k, rec)
 }
 
-// WaitHere is like Wait for a rerun, which needs the journal or the code of its original. It is never relayed.
+// WaitHere is like Wait for a call that must not be relayed.
 func WaitHere(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	if !k.Plain() || rec.NotBefore != 0 || rec.Journaled() {
 		admit(ctx, k, rec, nil)

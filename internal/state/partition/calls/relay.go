@@ -38,6 +38,14 @@ func Misplaced(ctx *apply.Context, k *socket.Socket) bool {
 	return k.Config.Route != nil && k.Class == 0 && shard.Misplaced(k.Config.Route, ctx.Group)
 }
 
+// PartitionOfRerun returns the partition that a new rerun belongs in. Below Level080, it stays with its original.
+func PartitionOfRerun(ctx *apply.Context, k *socket.Socket, rec *call.Record) messages.GroupID {
+	if ctx.Partition.Level < messages.Level080 {
+		return ctx.Group
+	}
+	return partitionFor(ctx, k, rec)
+}
+
 // partitionFor returns the partition that a new call belongs in.
 func partitionFor(ctx *apply.Context, k *socket.Socket, rec *call.Record) messages.GroupID {
 	switch {
@@ -51,10 +59,15 @@ func partitionFor(ctx *apply.Context, k *socket.Socket, rec *call.Record) messag
 
 // relay is like follow for a new call, whose leader is a copy in another partition.
 func relay(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID) {
+	RelayRerun(ctx, k, rec, to, nil)
+}
+
+// RelayRerun relays a new call together with what it inherits from its original, which may be nil.
+func RelayRerun(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID, r *messages.Repetition) {
 	rec.State = messages.CallState_QUEUED
 	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
 	ctx.Enter(k, rec.State, rec.Size)
-	sendLeader(ctx, k, rec, to)
+	sendLeader(ctx, k, rec, to, r)
 }
 
 // RelayAdmitted relays an admitted method that has never started, and is in no mailbox.
@@ -63,17 +76,17 @@ func RelayAdmitted(ctx *apply.Context, k *socket.Socket, rec *call.Record, to me
 	dropDeadline(ctx, rec)
 	isDurable := rec.Kind.Durable()
 	rec.Kind, rec.DeadlineAt = messages.FunctionKind_FUNCTION_PLAIN, 0
-	sendLeader(ctx, k, rec, to)
+	sendLeader(ctx, k, rec, to, nil)
 	if isDurable {
 		ctx.Journals.Relayed(ctx, rec)
 	}
 }
 
 // sendLeader sends a copy of a queued call to a partition, and writes the record of the follower.
-func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID) {
+func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID, r *messages.Repetition) {
 	// A key can be used again once it is forgotten, so the ID also depends on the time.
 	id := messages.ChildID(rec.ID(), nil, binary.BigEndian.AppendUint64([]byte("relay"), uint64(rec.Received)), 0, to)
-	m := &messages.SendCall{Name: rec.Name, RelayOf: rec.Id, Hops: rec.Hops, Call: &messages.Enqueue{
+	m := &messages.SendCall{Name: rec.Name, RelayOf: rec.Id, Hops: rec.Hops, Repetition: r, Call: &messages.Enqueue{
 		Id: id.Bytes(), Socket: k.ID, Arguments: call.Arguments(ctx.Tx, rec), Owner: rec.Owner, Priority: rec.Priority,
 		Tracking: rec.Tracking, Parent: rec.Parent, Taskparent: rec.Taskparent, Flowparent: rec.Flowparent,
 		Trace: rec.Trace, NotBefore: rec.NotBefore, Tags: rec.Tags, RunTags: rec.RunTags, Policy: rec.Policy, Replaces: rec.Replaces, Written: rec.Written,

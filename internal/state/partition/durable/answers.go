@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -65,6 +66,17 @@ func countAnswers(view kv.View, rec *call.Record, h *journal.Head) answerCounts 
 	for _, in := range inbox.Of(rec.Call).Oldest(view, maxRerunBytes) {
 		if !isRecorded(view, h, in) {
 			counts[in.Event]++
+		}
+	}
+	return counts
+}
+
+// countCopiedAnswers is like countAnswers for a rerun that has not been written yet.
+func countCopiedAnswers(entries []*messages.CopiedEntry) answerCounts {
+	counts := answerCounts{}
+	for _, e := range entries {
+		if e.Unread != nil || e.Input.GetKind() == messages.InputKind_INPUT_EVENT {
+			counts[cmp.Or(e.Unread, e.Input).Event]++
 		}
 	}
 	return counts

@@ -50,6 +50,7 @@ func closeJournal(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *jou
 	setDeadline(ctx, h, 0)
 	setWaits(ctx, h, nil)
 	h.RemoveHeir(ctx.Tx)
+	announceHeir(ctx, rec, h, true)
 	calls.SetStalled(ctx, k, rec, "")
 	unpin(ctx, k, h.Pin)
 	unpin(ctx, k, h.Trial)

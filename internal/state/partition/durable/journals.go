@@ -15,7 +15,7 @@ import (
 
 // Commands lists the commands for durable calls, and the answers that workflows also accept.
 var Commands = []apply.Command{apply.Always(Orphan), apply.On(Rerun), apply.On(Rewind), apply.On(Repair), apply.On(Answer), apply.On(Ask), apply.On(AnswerSocket), apply.Always(Undelivered),
-	apply.On(CopyAnswer), apply.Always(ProbeAnswers), apply.Always(AnswerReceived), apply.Always(BackfillShard), apply.Always(CopySources)}
+	apply.On(CopyAnswer), apply.Always(ProbeAnswers), apply.Always(AnswerReceived), apply.Always(BackfillShard), apply.Always(CopySources), apply.Always(SetHeir)}
 
 // Journals implements apply.Journals.
 type Journals struct{}

@@ -258,3 +258,18 @@ func inheritPositions(ctx *apply.Context, old, rerun *call.Record, round, cut ui
 	}
 	to.SetReader(ctx.Tx, r)
 }
+
+// copyPositions is like inheritPositions for a rerun in another shard, whose stored answers have other numbers.
+func copyPositions(view kv.View, old *call.Record, round, cut uint32) (entries []*messages.CopiedEntry) {
+	isRepeated := fixedFrom(round, cut)
+	for _, p := range inbox.Of(old.Call).Positions(view) {
+		if !isRepeated(p) {
+			copied := &messages.CopiedPosition{Topic: []byte(p.Topic), Since: p.Since, Round: p.Round, Turn: p.Turn}
+			if skipped := p.Topic.Before(view, p.Next); skipped != nil {
+				copied.After = skipped.Position
+			}
+			entries = append(entries, &messages.CopiedEntry{Position: copied})
+		}
+	}
+	return entries
+}

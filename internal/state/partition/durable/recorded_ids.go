@@ -1,12 +1,16 @@
 package durable
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -43,9 +47,53 @@ func keepReplayedIDs(ctx *apply.Context, rec *call.Record, h *journal.Head) {
 		h.Recorders = nil
 	case journal.TryingIDs:
 		h.Adopt(ctx.Tx)
+		announceHeir(ctx, rec, h, false)
 		rec.Note(ctx.Now, call.Resumed, "the copied turns see the ID of call "+h.Recorders[0].ID.String()+", and its answers reach this call")
 	case journal.AdoptedIDs:
 	}
+}
+
+// announceHeir tells the other partitions whose IDs a relayed rerun has adopted that it is their heir, or has ended.
+func announceHeir(ctx *apply.Context, rec *call.Record, h *journal.Head, ended bool) {
+	for _, r := range h.Recorders {
+		if h.Adoption == journal.AdoptedIDs && r.ID.Partition() != ctx.Group {
+			values.Mail(ctx, r.ID.Partition(), &messages.SetHeir{Call: r.ID.Bytes(), Heir: rec.Id, Ended: ended})
+		}
+	}
+}
+
+// SetHeir applies a message of announceHeir.
+func SetHeir(ctx *apply.Context, m *messages.SetHeir) *messages.Reply {
+	journal.SetRemoteHeir(ctx.Tx, messages.CallIDFrom(m.Call), messages.CallIDFrom(m.Heir), !m.Ended)
+	return &messages.Reply{}
+}
+
+// forwardToHeir sends an answer on if the only heir of its call is in another shard. It then returns the reply, and
+// otherwise nil.
+func forwardToHeir(ctx *apply.Context, m *messages.Answer) *messages.Reply {
+	id := messages.CallIDFrom(m.Workflow)
+	heirs := journal.RemoteHeirs(ctx.Tx, id, 2)
+	if len(heirs) != 1 || len(journal.Heirs(ctx.Tx, id, 1)) > 0 || !hasValue(ctx, m) {
+		return nil
+	}
+	rec := &call.Record{Call: &messages.Call{Id: m.Workflow, State: messages.CallState_QUEUED}}
+	if place, ok := call.Find(ctx.Tx, id); ok {
+		if rec = call.At(ctx.Tx, place); stateindex.Of(rec.State) == stateindex.Open { // a new call has the same key
+			return nil
+		}
+		if answeredBefore(ctx, rec, m) {
+			return ctx.Unchanged(reply(rec))
+		}
+	}
+	forwarded := proto.CloneOf(m)
+	forwarded.Workflow = heirs[0].Bytes()
+	values.Mail(ctx, heirs[0].Partition(), forwarded)
+	return reply(rec)
+}
+
+// hasValue reports whether the partition has an answer's value, which it must before it can forward the answer.
+func hasValue(ctx *apply.Context, m *messages.Answer) bool {
+	return values.CheckPresent(ctx, "answer", m.GetEvent, messages.References(m.Value)) == nil
 }
 
 // heirOf returns the open rerun that has adopted an ID, or nil if there is none.

@@ -3,7 +3,6 @@ package durable
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -15,7 +14,6 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/dead"
 	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
-	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/internal/state/partition/workflows"
 	"github.com/elasticcode/flow/messages"
 )
@@ -186,26 +184,22 @@ func (r *repair) rerun(ctx *apply.Context, m *messages.RepairCall) *messages.Err
 	old := r.rec
 	command := &messages.RerunCall{FromTurn: r.cut.Turn, AskAgain: m.AskAgain,
 		Call: &messages.Enqueue{Id: old.ID().Repaired().Bytes(), Owner: old.Owner, Content: old.Content, Tracking: old.Tracking}}
-	_, refusal := again(ctx, old, command, func(rec *call.Record, copied *journal.Head) {
-		rec.Events[0].Note = strings.TrimSpace("repair of call " + old.ID().String() + " " + workflows.By(m.By))
-		copied.Rewind.Key = m.Key
-		copyUnread(ctx, old, r.head, rec, func(*messages.TurnInput) bool { return true })
-	})
+	_, refusal := again(ctx, old, command, m)
 	if refusal == nil {
 		retention.DropLetter(ctx, dead.Letter{At: old.Finished, Kind: dead.Call, Seq: old.Seq})
 	}
 	return refusal
 }
 
-// copyUnread gives a rerun selected answers that the original never asked for. It omits those that are
+// copyUnread returns selected answers that a rerun's original never asked for. It omits those that are
 // also in the original's journal, and the asks, whose senders have received a failure.
-func copyUnread(ctx *apply.Context, old *call.Record, h *journal.Head, rerun *call.Record, selected func(*messages.TurnInput) bool) {
+func copyUnread(ctx *apply.Context, old *call.Record, h *journal.Head, selected func(*messages.TurnInput) bool) (entries []*messages.CopiedEntry) {
 	for _, in := range inbox.Of(old.Call).Oldest(ctx.Tx, maxRerunBytes) {
 		if selected(in) && len(in.Ask) == 0 && !isRecorded(ctx.Tx, h, in) {
-			values.AddNames(ctx, messages.References(in.Value))
-			inbox.Of(rerun.Call).Append(ctx.Tx, in)
+			entries = append(entries, &messages.CopiedEntry{Unread: in})
 		}
 	}
+	return entries
 }
 
 // isRecorded reports whether an answer in a call's inbox is also in its journal.

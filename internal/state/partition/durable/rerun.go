@@ -3,6 +3,7 @@ package durable
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
@@ -12,12 +13,11 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/reruns"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
-	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
-	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/internal/state/partition/workflows"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -52,8 +52,8 @@ func Again(ctx *apply.Context, old *call.Record, m *messages.RerunCall) (*messag
 	return again(ctx, old, m, nil)
 }
 
-// again starts a rerun. For a repair, adopt completes the new call, which also keeps the original's answers.
-func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt func(*call.Record, *journal.Head)) (*messages.Reply, *messages.Error) {
+// again starts a rerun. For a repair, the new call also keeps the original's answers.
+func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, repair *messages.RepairCall) (*messages.Reply, *messages.Error) {
 	id, args, subject := messages.CallIDFrom(m.Call.Id), call.Arguments(ctx.Tx, old), "call "+old.ID().String()
 	k, from := reruns.SocketOrSuccessor(ctx, old.Socket, m.Successor), &source{Head: &journal.Head{}}
 	h, begun := journal.Load(ctx.Tx, old.Seq)
@@ -62,7 +62,7 @@ func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt fu
 	}
 	refusal := checkRerun(old, k, from.Head, m, subject)
 	if refusal == nil {
-		refusal = calls.CheckRerunOwner(ctx, opRerun, k, old)
+		refusal = reruns.CheckOwner(ctx, opRerun, k, old)
 	}
 	if refusal == nil {
 		refusal = calls.CheckArguments(ctx, id, opRerun, func() string { return subject }, args)
@@ -92,33 +92,33 @@ func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, adopt fu
 	e := lineage.Rerun(old.Call, &messages.Enqueue{Arguments: args, Owner: m.Call.Owner, Content: m.Call.Content, Priority: old.Priority, Policy: old.Policy})
 	e.Tracking = m.Call.Tracking
 	rec := calls.Accept(ctx, k, id, e, old.Size)
-	rec.Events[0].Note = "rerun of call " + old.ID().String()
-	reruns.KeepTick(ctx, rec, old)
-	inheritPositions(ctx, old, rec, from.Number, from.cut)
-	var kept answerCounts
+	r := reruns.New(old, "rerun of call "+old.ID().String())
+	if ctx.Partition.Level >= messages.LevelScheduleRules {
+		r.Tick, r.CatchUp = old.Tick, old.CatchUp
+	}
 	if begun {
-		rec.HidesTags, rec.KeyedByRunTags = old.HidesTags, old.KeyedByRunTags
-		from.keepEvents = from.keepEvents || adopt != nil
+		r.HidesTags, r.KeyedByRunTags = old.HidesTags, old.KeyedByRunTags
+		from.keepEvents = from.keepEvents || repair != nil
 		from.prepareChecks(ctx, m.AskAgain)
-		copied := from.copyTo(ctx, rec)
-		copied.Socket, copied.Rewind.AskAgain = k.Number, m.AskAgain
-		if copied.RerunOf = old.ID(); code != nil {
-			copied.Pin = pin(ctx, p, code)
-		}
-		if ctx.Partition.Level >= messages.Level070 {
-			copied.Recorders = h.RecordersOf(copied.Turns, old.ID())
-		}
-		if adopt != nil {
-			adopt(rec, copied)
+		r.Head, r.Entries = from.copyHead(ctx, old.ID()), from.copyEntries(ctx)
+		r.Head.Code, r.Head.AskAgain = code, m.AskAgain
+		if repair != nil {
+			r.Note, r.Head.RepairKey = strings.TrimSpace("repair of call "+old.ID().String()+" "+workflows.By(repair.By)), repair.Key
+			r.Entries = append(r.Entries, copyUnread(ctx, old, h, func(*messages.TurnInput) bool { return true })...)
 		} else if ctx.Partition.Level >= messages.Level070 {
-			copyUnread(ctx, old, h, rec, func(in *messages.TurnInput) bool { return in.Match != "" })
+			r.Entries = append(r.Entries, copyUnread(ctx, old, h, func(in *messages.TurnInput) bool { return in.Match != "" })...)
 		}
-		copied.Save(ctx.Tx)
-		kept = countAnswers(ctx.Tx, rec, copied)
 		h.Again = id
 		h.Save(ctx.Tx)
 	}
-	calls.WaitHere(ctx, k, rec)
+	if calls.PartitionOfRerun(ctx, k, rec) == ctx.Group {
+		inheritPositions(ctx, old, rec, from.Number, from.cut)
+	} else {
+		_, r.Accepted = startOf(ctx.Tx, old)
+		r.Entries = append(r.Entries, copyPositions(ctx.Tx, old, from.Number, from.cut)...)
+	}
+	kept := countCopiedAnswers(r.Entries)
+	r.Start(ctx, k, rec)
 	reply := apply.Enqueued(id, rec.State, false)
 	reply.GetEnqueued().KeptAnswers, reply.GetEnqueued().DroppedAnswers = kept.events(), countAnswers(ctx.Tx, old, from.Head).exceeding(kept)
 	return reply, nil
@@ -306,19 +306,27 @@ func (s *source) prepareChecks(ctx *apply.Context, askAgain bool) {
 	}
 }
 
-// copyTo writes the entries of a new call's journal, and returns its head.
-func (s *source) copyTo(ctx *apply.Context, rec *call.Record) *journal.Head {
-	h := &journal.Head{Seq: rec.Seq, Socket: s.Socket, Swept: s.Number, Number: s.Number, Seed: s.Seed, Salt: s.Salt, Runtime: s.Runtime, Version: s.Version}
+// copyHead returns the head of the copy. original is the ID of the source's call.
+func (s *source) copyHead(ctx *apply.Context, original messages.CallID) *messages.CopiedHead {
+	h := &messages.CopiedHead{RerunOf: original.Bytes(), Round: s.Number, Seed: s.Seed[:], Salt: []byte(s.Salt), Runtime: s.Runtime, Version: s.Version}
+	if ctx.Partition.Level >= messages.Level070 {
+		for _, r := range s.RecordersOf(s.cut-1, original) {
+			h.Recorders = append(h.Recorders, &messages.CopiedRecorder{Id: r.ID.Bytes(), Through: r.Through})
+		}
+	}
+	return h
+}
+
+// copyEntries returns the entries of the copy, in the order in which they must be written.
+func (s *source) copyEntries(ctx *apply.Context) (entries []*messages.CopiedEntry) {
 	if args := s.Arguments(ctx.Tx); args != nil {
-		values.AddNames(ctx, args.References())
-		h.SetArguments(ctx.Tx, args)
+		entries = append(entries, &messages.CopiedEntry{Arguments: args})
 	}
 	repeated, more := s.repeated(), false
 	numbers := map[uint32]uint32{} // of the copied requests, which must have no gaps
 	add := func(in *messages.TurnInput) {
 		in.Request = numbers[in.Request]
-		values.AddNames(ctx, messages.References(in.Value))
-		h.AddInput(ctx.Tx, in)
+		entries = append(entries, &messages.CopiedEntry{Input: in})
 	}
 	for _, t := range s.turns[:s.cut-1] {
 		for _, in := range t.Inputs {
@@ -332,19 +340,17 @@ func (s *source) copyTo(ctx *apply.Context, rec *call.Record) *journal.Head {
 		}
 		more = more || len(t.Requests) < before
 		t.Inputs, t.More = nil, t.More || more
-		h.AddTurn(ctx.Tx, t, h.Inputs)
+		entries = append(entries, &messages.CopiedEntry{Turn: t})
 	}
-	h.RelaxDeadline(ctx.Tx)
 	for _, t := range s.turns[s.cut-1:] {
 		for _, in := range t.Inputs {
 			switch isEvent := in.Kind == messages.InputKind_INPUT_EVENT; {
 			case numbers[in.Request] != 0, isEvent && t.Number == s.cut:
 				add(in)
 			case isEvent && (s.keepEvents || in.Match != ""):
-				values.AddNames(ctx, messages.References(in.Value))
-				inbox.Of(rec.Call).Append(ctx.Tx, in)
+				entries = append(entries, &messages.CopiedEntry{Unread: in})
 			}
 		}
 	}
-	return h
+	return entries
 }

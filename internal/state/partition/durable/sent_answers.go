@@ -137,6 +137,9 @@ func Answer(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.
 }
 
 func route(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.Error) {
+	if reply := forwardToHeir(ctx, m); reply != nil {
+		return reply, nil
+	}
 	place, refusal := findAnswered(ctx, "answer", messages.CallIDFrom(m.Workflow))
 	if refusal != nil {
 		return nil, refusal
@@ -148,6 +151,11 @@ func route(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.E
 	if rec.Relayed() && len(m.Sender) > 0 {
 		forwardAnswer(ctx, rec, m)
 		return &messages.Reply{}, nil
+	}
+	// The API cannot find the leader of a repair from the ID of the repaired call.
+	if isRepair := rec.ID() != messages.CallIDFrom(m.Workflow); isRepair && rec.Held == messages.Hold_HOLD_RELAYED && hasValue(ctx, m) {
+		forwardAnswer(ctx, rec, m)
+		return reply(rec), nil
 	}
 	if refusal := refuseRelayed("answer", rec); refusal != nil {
 		return nil, refusal

@@ -6,12 +6,14 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/limits"
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -98,8 +100,12 @@ func eraseActor(ctx *apply.Context, m *messages.EraseActor) (*messages.Reply, *m
 	if refusal := check(ctx, 1); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := calls.CheckSettled(ctx, op, move.Name{Processor: m.Processor, Class: m.Class}); refusal != nil {
+	name := move.Name{Processor: m.Processor, Class: m.Class}
+	if refusal := calls.CheckSettled(ctx, op, name); refusal != nil {
 		return nil, refusal
+	}
+	if moves.StateOf(ctx.Tx, name, m.ActorId).IsInFlight() {
+		return nil, shard.Moving(m.Class, m.ActorId)
 	}
 	class, ok := actor.FindClass(ctx.Tx, m.Processor, m.Class)
 	if !ok {

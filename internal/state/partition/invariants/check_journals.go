@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/internal/state/partition/state/wait"
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
+	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -272,6 +273,9 @@ func (c *check) inboxes(heads map[uint64]*journal.Head) {
 // journalValues returns the large values that journals and inboxes reference.
 func (c *check) journalValues() []messages.Reference {
 	refs := journal.References(c.view)
+	for _, p := range journal.AllPieces(c.view) {
+		refs = append(refs, values.ReferencesIn(p)...)
+	}
 	all := inbox.All(c.view)
 	for _, box := range slices.Sorted(maps.Keys(all)) {
 		for _, in := range all[box] {

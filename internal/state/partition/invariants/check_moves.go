@@ -21,6 +21,7 @@ func (c *check) moves() {
 		c.that(class.Transits > 0 || !class.HasWaits(c.view), "class %s has waits for actors that have left", class.Class)
 		c.that(class.LastUnqueued == nil || len(class.Queued(c.view, 1)) > 0, "class %s has a position in an empty queue", class.Class)
 		c.misplacedActors(class)
+		c.frozenActors(class, inTransit)
 	}
 	held := 0
 	for _, rec := range c.list {
@@ -38,6 +39,24 @@ func (c *check) moves() {
 		}
 	}
 	c.that(held == move.CountHeld(c.view), "%d calls wait for their actors, but %d are listed", held, move.CountHeld(c.view))
+}
+
+// frozenActors checks that the class sends exactly the frozen actors, and that only leaving ones are parked.
+func (c *check) frozenActors(class *move.Class, inTransit []string) {
+	var sent []string
+	for _, a := range class.Frozen() {
+		sent = append(sent, a.Data.ActorId)
+	}
+	frozen := slices.DeleteFunc(inTransit, func(id string) bool { return !class.Transit(c.view, id).Frozen })
+	slices.Sort(sent)
+	slices.Sort(frozen)
+	c.that(slices.Equal(sent, frozen), "class %s sends the actors %q, but has frozen %q", class.Class, sent, frozen)
+	for _, to := range class.Shards() {
+		for _, id := range class.Parked(c.view, to, math.MaxInt) {
+			t := class.Transit(c.view, id)
+			c.that(t.Leaves != 0 && !t.Frozen && class.OwnerAt(t.Leaves, id) == to, "actor %s %q is parked, but does not leave for partition %d", class.Class, id, to)
+		}
+	}
 }
 
 func (c *check) misplacedActors(class *move.Class) {

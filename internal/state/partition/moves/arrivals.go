@@ -24,11 +24,17 @@ const heldInline = 16
 // ReceiveActors applies a step of a former owner. Its stream is in order, and its marker has brought the route.
 func ReceiveActors(ctx *apply.Context, m *messages.MoveActors) *messages.Reply {
 	name := move.Name{Processor: m.Processor, Class: m.Class}
-	if move.Load(ctx.Tx, name) == nil { // the processor was deleted
+	c := move.Load(ctx.Tx, name)
+	if c == nil { // the processor was deleted
 		return ctx.Unchanged(&messages.Reply{})
 	}
+	if m.Removals > c.Removals && len(m.Actors) > 0 { // the model's message would delete these actors
+		RemoveClass(ctx, &messages.RemoveClass{Processor: m.Processor, Class: m.Class, Removals: m.Removals})
+	}
 	for _, a := range m.Actors {
-		receiveActor(ctx, name, a)
+		if m.Removals >= c.Removals {
+			receiveActor(ctx, name, a)
+		}
 	}
 	for _, a := range m.Busy {
 		awaitBusyActor(ctx, name, a, m.From)
@@ -39,8 +45,15 @@ func ReceiveActors(ctx *apply.Context, m *messages.MoveActors) *messages.Reply {
 	for _, id := range m.Deadlocked {
 		failHeld(ctx, name, messages.CallIDFrom(id))
 	}
-	if c := move.Load(ctx.Tx, name); m.Finished == c.Version() {
+	if c = move.Load(ctx.Tx, name); m.Finished == c.Version() {
 		c.Unfinished &^= move.Bit(messages.GroupID(m.From))
+		c.Save(ctx.Tx)
+	}
+	if m.Releases != 0 {
+		if c.ReleasedFrom == nil {
+			c.ReleasedFrom = map[uint32]uint64{}
+		}
+		c.ReleasedFrom[m.From] = m.Releases
 		c.Save(ctx.Tx)
 	}
 	return &messages.Reply{}
@@ -55,9 +68,9 @@ func editTransit(ctx *apply.Context, name move.Name, actorID string, edit func(*
 	c.Save(ctx.Tx)
 }
 
-// receiveActor stores an actor, or more entries of its maps. Its methods wait until releaseActor.
+// receiveActor stores an actor, or more of its maps and notifications. Its methods wait until releaseActor.
 func receiveActor(ctx *apply.Context, name move.Name, a *messages.MovedActor) {
-	if isEmpty := len(a.Data.State)+len(a.Data.Reminders)+len(a.Data.Maps) == 0 && !a.Paused; isEmpty {
+	if isEmpty := len(a.Data.State)+len(a.Data.Reminders)+len(a.Data.Maps) == 0 && !a.Paused && a.Feed.GetCreated() == 0; isEmpty {
 		return
 	}
 	class, ok := actor.FindClass(ctx.Tx, name.Processor, name.Class)
@@ -89,6 +102,9 @@ func receiveActor(ctx *apply.Context, name move.Name, a *messages.MovedActor) {
 		}
 		maps.Write(ctx.Tx, "", a.Data.Maps)
 		actordata.AttachMaps(ctx, id, maps)
+	}
+	if a.Feed.GetCreated() != 0 {
+		actordata.ReceiveFeed(ctx, id, a.Feed)
 	}
 }
 

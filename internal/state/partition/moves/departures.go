@@ -1,12 +1,14 @@
 package moves
 
 import (
+	"math"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/internal/state/partition/actordata"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
@@ -30,7 +32,8 @@ import (
 //  3. It deletes the copies, and lets the new owners run methods.
 //
 // Before the first round, it looks at every open call and mailbox. An actor with calls is reported as busy,
-// and leaves whenever they have ended. The move counts as finished without it.
+// and leaves whenever they have ended. The move counts as finished without it. Large actors take the same
+// steps beside the rounds, in large.go.
 
 const (
 	maxRoundActors = apply.MaxWork
@@ -84,7 +87,7 @@ func (d *departures) id(actorID string) keyed.ID { return keyed.ID{Scope: d.scop
 // to returns the message that this step sends to a partition.
 func (d *departures) to(partition messages.GroupID) *messages.MoveActors {
 	if d.mail[partition] == nil {
-		d.mail[partition] = &messages.MoveActors{Processor: d.Processor, Class: d.Name.Class, From: uint32(d.ctx.Group)}
+		d.mail[partition] = &messages.MoveActors{Processor: d.Processor, Class: d.Name.Class, From: uint32(d.ctx.Group), Removals: d.Removals}
 	}
 	return d.mail[partition]
 }
@@ -102,6 +105,7 @@ func (d *departures) flush() {
 // awaitOutbox makes the next step wait for all messages that the partition has sent.
 func (d *departures) awaitOutbox() {
 	d.flush()
+	d.Barrier = nil
 	for partition := messages.GroupID(1); partition <= messages.MaxPartitions; partition++ {
 		if last := outbox.Last(d.ctx.Tx, partition); !outbox.Acknowledged(d.ctx.Tx, partition, last) {
 			d.Barrier = append(d.Barrier, &messages.Deliveries{To: uint32(partition), Seq: last})
@@ -117,7 +121,8 @@ func MoveActors(ctx *apply.Context, t timer.Timer, budget int) int {
 		return 1
 	}
 	d.Barrier, d.Advanced = nil, ctx.Now
-	more := d.step()
+	more := d.continueLarge()
+	more = d.step() || more
 	d.flush()
 	d.SetWaiting(ctx.Tx, len(d.Barrier) > 0)
 	d.Save(ctx.Tx)
@@ -133,7 +138,7 @@ func (d *departures) step() bool {
 	case int(d.RoundNext) < len(d.Round):
 		d.sendRound()
 	case len(d.Round) > 0:
-		if d.dropRoundWaits() {
+		if d.dropWaits(d.Round...) {
 			d.releaseRound()
 		}
 	case !d.Fenced():
@@ -144,7 +149,7 @@ func (d *departures) step() bool {
 		d.sweep(d.mailboxes(), messages.MoveStage_MOVE_AWAITED)
 	case d.Stage == messages.MoveStage_MOVE_AWAITED:
 		d.sweep(d.InTransit(d.ctx.Tx, d.Cursor, d.ctx.MaxWork()), messages.MoveStage_MOVE_STATES)
-	case d.Stage == messages.MoveStage_MOVE_REPORT:
+	case d.Stage == messages.MoveStage_MOVE_REPORT && len(d.Large) == 0:
 		d.Stage = messages.MoveStage_MOVE_DONE
 		values.Mail(d.ctx, messages.Meta, &messages.FinishMove{Processor: d.Processor, Class: d.Name.Class, Version: d.Version(), Partition: uint32(d.ctx.Group)})
 	default:
@@ -248,34 +253,48 @@ func namedActor(version uint32, actorID string) *messages.MovedActor {
 // beginRound freezes the next actors, and reports whether there is more to do. Queued actors go first,
 // because calls may be waiting for them.
 func (d *departures) beginRound() bool {
-	tx := d.ctx.Tx
-	actors := d.Queued(tx, d.ctx.Cap(maxRoundActors))
-	if d.Stage == messages.MoveStage_MOVE_STATES && len(actors) < d.ctx.Cap(maxRoundActors) && !d.queueStates(d.ctx.Cap(maxRoundActors)-len(actors)) && len(actors) == 0 {
+	tx, limit := d.ctx.Tx, d.ctx.Cap(maxRoundActors)
+	d.unpark()
+	actors := d.Queued(tx, limit)
+	// The move must not finish before the new owners know of all actors.
+	sweeps := d.Stage == messages.MoveStage_MOVE_STATES && !d.HasParked(tx) && !slices.ContainsFunc(d.Large, isUnannounced)
+	if sweeps && len(actors) < limit && !d.queueStates(limit-len(actors)) && len(actors) == 0 {
 		d.finish()
 		return true
 	}
-	size := 0
-	for _, actorID := range d.Queued(tx, d.ctx.Cap(maxRoundActors)) {
+	size, hasFrozen := 0, false
+	for _, actorID := range d.Queued(tx, limit) {
 		if size >= d.ctx.Cap(maxRoundBytes) {
 			break
 		}
 		d.Unqueue(tx, actorID)
-		switch t := d.Transit(tx, actorID); {
-		case t.Leaves == 0:
+		t := d.Transit(tx, actorID)
+		if t.Leaves == 0 || t.Frozen {
+			continue
+		}
+		to, extra := d.OwnerAt(t.Leaves, actorID), d.bytesBesideState(actorID)
+		d.Unpark(tx, to, actorID)
+		switch isLarge := extra > d.ctx.Cap(maxSmallBytes); {
 		case d.isBusy(t) && !plant.On(plant.ActorLeavesWithCall):
 			d.reportBusy(t, t.Leaves)
 			d.SaveTransit(tx, t)
+		case d.mustWait(t, to, isLarge):
+			d.Park(tx, to, actorID)
+		case isLarge:
+			a, stateSize := d.freeze(t)
+			d.Large, size, hasFrozen = append(d.Large, &messages.LargeActor{Actor: a}), size+stateSize, true
 		default:
-			size += d.freeze(t)
+			a, stateSize := d.freeze(t)
+			d.Round, size, hasFrozen = append(d.Round, a), size+stateSize+extra, true
 		}
 	}
 	if len(d.Queued(tx, 1)) == 0 {
 		d.LastUnqueued = nil // an actor's ID must not outlast the move, because the actor may be erased
 	}
-	if len(d.Round) > 0 {
+	if hasFrozen {
 		d.awaitOutbox()
 	}
-	return len(actors) > 0 || d.Stage == messages.MoveStage_MOVE_STATES
+	return len(actors) > 0 || sweeps
 }
 
 // queueStates queues the next stored actors that leave, and reports whether it has looked at any.
@@ -315,17 +334,25 @@ func needsState(ctx *apply.Context, seq uint64) bool {
 	return ok && (stateindex.Of(rec.State) == stateindex.Open || rec.Aborting)
 }
 
-// freeze adds an idle actor to the round, and returns the size of its state. Its reminders stop here.
-func (d *departures) freeze(t *move.Transit) int {
+// freeze stops an idle actor's reminders. It returns the actor without its state, maps and notifications, which
+// are read when they are sent, and the size of the state.
+func (d *departures) freeze(t *move.Transit) (_ *messages.MovedActor, stateSize int) {
 	ctx, id := d.ctx, d.id(t.Actor)
 	t.Frozen, t.Readers = true, nil
 	d.SaveTransit(ctx.Tx, t)
-	data := calls.ReadActor(ctx.Tx, id)
-	size := len(data.State)
-	data.State = nil // sendRound reads it again
-	d.Round = append(d.Round, &messages.MovedActor{Version: t.Leaves, Data: data, Active: actor.LoadExpiry(ctx.Tx, id).Active, Paused: keyed.Load(ctx.Tx, id).Paused})
+	a := &messages.MovedActor{Version: t.Leaves, Data: calls.ReadActor(ctx.Tx, id), Active: actor.LoadExpiry(ctx.Tx, id).Active, Paused: keyed.Load(ctx.Tx, id).Paused}
+	stateSize, a.Data.State = len(a.Data.State), nil
+	if ctx.Partition.Level >= messages.Level080 {
+		a.Feed = new(messages.MovedFeed) // its notifications travel
+	}
 	calls.StopTimers(ctx, id)
-	return size
+	return a, stateSize
+}
+
+// addState adds the state to the first message of a frozen actor.
+func (d *departures) addState(a *messages.MovedActor) {
+	state := actor.Load(d.ctx.Tx, d.id(a.Data.ActorId))
+	a.Data.State, a.Data.Written, a.Tag = state.JSON, state.Updated, state.Tag
 }
 
 // sendRound sends the next part of the round's actors.
@@ -334,15 +361,25 @@ func (d *departures) sendRound() {
 	for ; int(d.RoundNext) < len(d.Round) && budget > 0; d.RoundNext++ {
 		a := proto.CloneOf(d.Round[d.RoundNext])
 		id := d.id(a.Data.ActorId)
-		if a.Continues = len(d.NextEntry) > 0; !a.Continues {
-			state := actor.Load(d.ctx.Tx, id)
-			a.Data.State, a.Data.Written, a.Tag = state.JSON, state.Updated, state.Tag
-			budget -= len(state.JSON)
+		if a.Continues = len(d.NextEntry) > 0; a.Continues {
+			a.Feed = nil
+		} else {
+			d.addState(a)
+			budget -= len(a.Data.State)
+		}
+		if a.Feed != nil {
+			var size int
+			a.Feed, size, _ = actordata.ReadFeed(d.ctx.Tx, id, d.Stay(d.ctx.Tx, id.Name), 0, math.MaxInt)
+			budget -= size
 		}
 		if maps := storedmap.Load(d.ctx.Tx, id); maps != nil {
 			var size int
 			a.Data.Maps, size, d.NextEntry = maps.Entries(d.ctx.Tx, d.NextEntry, max(budget, 0))
 			budget -= size
+		} else if a.Continues && d.ctx.Partition.Level >= messages.Level080 { // its class was removed below that level
+			d.NextEntry = nil
+			d.countSent(a) // as its new owner has done
+			continue
 		}
 		m := d.to(d.OwnerAt(a.Version, id.Name))
 		m.Actors = append(m.Actors, a)
@@ -353,23 +390,38 @@ func (d *departures) sendRound() {
 	d.awaitOutbox()
 }
 
-// releaseRound deletes the actors that have arrived, and lets their new owners run methods.
 func (d *departures) releaseRound() {
-	ctx := d.ctx
 	for _, a := range d.Round {
-		id := d.id(a.Data.ActorId)
-		if actor.Exists(ctx.Tx, id) {
-			d.Sent++
-			countActor(&d.SentTo, d.OwnerAt(a.Version, id.Name))
-		}
-		calls.DeleteMovedActor(ctx, id)
-		t := d.Transit(ctx.Tx, id.Name)
-		t.Leaves, t.Frozen = 0, false
-		d.SaveTransit(ctx.Tx, t)
-		m := d.to(d.OwnerAt(a.Version, id.Name))
-		m.Released = append(m.Released, namedActor(a.Version, id.Name))
+		d.release(a)
 	}
 	d.Round, d.RoundNext = nil, 0
+}
+
+// release deletes an actor that has arrived, and lets its new owner run methods.
+func (d *departures) release(a *messages.MovedActor) {
+	ctx, id := d.ctx, d.id(a.Data.ActorId)
+	if actor.Exists(ctx.Tx, id) {
+		d.countSent(a)
+	}
+	if a.Feed != nil {
+		actordata.DropMovedFeed(ctx, id)
+	}
+	calls.DeleteMovedActor(ctx, id)
+	t := d.Transit(ctx.Tx, id.Name)
+	t.Leaves, t.Frozen, t.Wanted = 0, false, false
+	d.SaveTransit(ctx.Tx, t)
+	to := d.OwnerAt(a.Version, id.Name)
+	m := d.to(to)
+	m.Released = append(m.Released, namedActor(a.Version, id.Name))
+	if ctx.Partition.Level >= messages.Level080 {
+		countActor(&d.ReleasedTo, to)
+		m.Releases = d.ReleasedTo[uint32(to)]
+	}
+}
+
+func (d *departures) countSent(a *messages.MovedActor) {
+	d.Sent++
+	countActor(&d.SentTo, d.OwnerAt(a.Version, a.Data.ActorId))
 }
 
 // WantActor lets an actor leave before the others, because a call waits for it at its new owner. The answer
@@ -396,6 +448,10 @@ func WantActor(ctx *apply.Context, m *messages.WantActor) *messages.Reply {
 	default:
 		answer := d.to(messages.GroupID(m.From))
 		answer.Released = []*messages.MovedActor{namedActor(m.Version, t.Actor)}
+	}
+	if t = d.Transit(ctx.Tx, t.Actor); t.Leaves != 0 && ctx.Partition.Level >= messages.Level080 {
+		t.Wanted = true
+		d.SaveTransit(ctx.Tx, t)
 	}
 	d.flush()
 	d.Save(ctx.Tx)

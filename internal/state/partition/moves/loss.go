@@ -18,11 +18,13 @@ import (
 // It returns the announcements of the actors that will pass through the empty partition. That must apply them
 // before anything else, or it could run a call on a second, empty copy of such an actor.
 func SettleMoves(ctx *apply.Context, lost messages.GroupID) (coming []*messages.MoveActors) {
+	move.SetLowOnSpace(ctx.Tx, lost, false)
 	for _, c := range move.All(ctx.Tx) {
 		d := loadDepartures(ctx, c.Name)
 		noteMarker(ctx, d.Class, lost) // the empty partition sends nothing under an earlier route
 		if slices.Contains(d.Shards(), lost) {
-			values.Mail(ctx, lost, &messages.ConfigureClass{Processor: d.Processor, Class: d.Name.Class, Sockets: d.Sockets, Route: d.Route, MarkerOf: uint32(ctx.Group)})
+			values.Mail(ctx, lost, &messages.ConfigureClass{Processor: d.Processor, Class: d.Name.Class, Sockets: d.Sockets, Route: d.Route, MarkerOf: uint32(ctx.Group),
+				LowSpace: move.IsLowOnSpace(ctx.Tx, ctx.Group)})
 			d.forgetCounts(lost)
 			coming = append(coming, d.settleTransits(lost)...)
 			d.repeatProgress(lost)
@@ -40,6 +42,7 @@ func (d *departures) forgetCounts(lost messages.GroupID) {
 	d.Received -= d.ReceivedFrom[uint32(lost)]
 	delete(d.SentTo, uint32(lost))
 	delete(d.ReceivedFrom, uint32(lost))
+	delete(d.ReleasedFrom, uint32(lost))
 }
 
 // settleTransits repeats the requests for the actors that the lost partition had to send. It returns the
@@ -78,9 +81,17 @@ func (d *departures) nextDeparture(t *move.Transit) uint32 {
 	return d.NextStop(t.Awaited[0], t.Actor)
 }
 
-// repeatProgress sends the current round again, and tells the lost partition if this one has finished.
+// repeatProgress sends the frozen actors again, and tells the lost partition if this one has finished.
 func (d *departures) repeatProgress(lost messages.GroupID) {
 	d.RoundNext, d.NextEntry = 0, nil // the frozen copies are still here
+	for i, l := range d.Large {
+		if d.ownerOf(l) == lost {
+			d.Large[i] = &messages.LargeActor{Actor: l.Actor}
+		}
+	}
+	if releases := d.ReleasedTo[uint32(lost)]; releases != 0 {
+		d.to(lost).Releases = releases
+	}
 	if hasFinished := d.FormerOwners()&^d.Unfinished&move.Bit(d.ctx.Group) != 0; hasFinished {
 		d.to(lost).Finished = d.Version()
 	}

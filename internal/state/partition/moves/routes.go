@@ -31,6 +31,10 @@ func ConfigureClass(ctx *apply.Context, m *messages.ConfigureClass) *messages.Re
 	case version < c.Version():
 		return ctx.Unchanged(&messages.Reply{})
 	}
+	if isMarker {
+		noteSpace(ctx, messages.GroupID(m.MarkerOf), m.LowSpace)
+	}
+	c.Removals = max(c.Removals, m.Removals) // it differs only in a partition that is new or was emptied
 	isNew := version > c.Version()
 	if isNew {
 		adoptRoute(ctx, c, m)
@@ -70,7 +74,8 @@ func sendMarkers(ctx *apply.Context, c *move.Class, m *messages.ConfigureClass) 
 	if m.Senders == 0 {
 		return
 	}
-	marker := &messages.ConfigureClass{Processor: m.Processor, Class: m.Class, Sockets: m.Sockets, Route: m.Route, Senders: m.Senders, MarkerOf: uint32(ctx.Group)}
+	marker := &messages.ConfigureClass{Processor: m.Processor, Class: m.Class, Sockets: m.Sockets, Route: m.Route, Senders: m.Senders, MarkerOf: uint32(ctx.Group),
+		LowSpace: move.IsLowOnSpace(ctx.Tx, ctx.Group)}
 	for _, to := range c.Shards() {
 		if to == ctx.Group {
 			noteMarker(ctx, c, to)

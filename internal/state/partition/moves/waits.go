@@ -53,13 +53,13 @@ func (d *departures) receiveWait(m *messages.WantActor) {
 	calls.EndDeadlocks(ctx, held)
 }
 
-// dropRoundWaits deletes some waits for the actors of the round, and reports whether none are left.
-func (d *departures) dropRoundWaits() bool {
+// dropWaits deletes some waits for frozen actors, and reports whether none are left.
+func (d *departures) dropWaits(actors ...*messages.MovedActor) bool {
 	if !d.HasWaits(d.ctx.Tx) {
 		return true
 	}
 	budget := d.ctx.MaxWork()
-	for _, a := range d.Round {
+	for _, a := range actors {
 		if budget -= d.DropWaits(d.ctx.Tx, a.Data.ActorId, budget); budget == 0 {
 			return false
 		}

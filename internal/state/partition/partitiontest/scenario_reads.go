@@ -13,8 +13,10 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/invariants"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
+	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/shard"
@@ -217,6 +219,10 @@ func (s *Scenario) checkActors(view kv.View, processorID, class string) {
 			conditions.Require(!seen[a.ActorId], "actor %q is listed twice", a.ActorId)
 			seen[a.ActorId] = true
 			exported := partition.ActorData(view, &messages.ActorDataQuery{Processor: processorID, Class: class, ActorIds: []string{a.ActorId}}, s.Now).Actors[0]
+			if moves.StateOf(view, move.Name{Processor: processorID, Class: class}, a.ActorId) == moves.Receiving {
+				conditions.Require(len(exported.State)+len(exported.Maps) == 0, "actor %q is exported before it has arrived", a.ActorId)
+				continue
+			}
 			conditions.Require(len(exported.State) == int(a.Size), "actor %q has %d bytes of state, but exports %d", a.ActorId, a.Size, len(exported.State))
 		}
 		if q.PageToken = page.NextPageToken; q.PageToken == "" {

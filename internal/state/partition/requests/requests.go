@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/idempotency"
 	"github.com/elasticcode/flow/internal/state/partition/lineage"
+	"github.com/elasticcode/flow/internal/state/partition/reruns"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -86,7 +87,7 @@ func SendCall(ctx *apply.Context, m *messages.SendCall) (*messages.Reply, *messa
 }
 
 func deliver(ctx *apply.Context, m *messages.SendCall) {
-	id := messages.CallIDFrom(m.Call.Id)
+	id, rerun := messages.CallIDFrom(m.Call.Id), reruns.Receive(ctx, m)
 	if isStep := m.Step.GetClosure() != nil; isStep && idempotency.KnownChild(ctx, messages.CallIDFrom(m.Call.Parent), id) || !isStep && idempotency.Known(ctx, id) {
 		rejectKnown(ctx, m)
 		return
@@ -96,9 +97,19 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 		fail(ctx, m, messages.FailureNoSocket, "socket "+m.Name+" was deleted")
 		return
 	}
+	if rerun != nil {
+		if problem := rerun.Problem(ctx, k); problem != "" {
+			fail(ctx, m, messages.FailureInvalid, problem)
+			return
+		}
+	}
 	calls.BorrowCode(ctx, k, m.Code)
 	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
 	rec.Step, rec.Hops, rec.RelayOf = m.Step, max(m.Step.GetHops(), m.Hops), m.RelayOf
+	if rerun != nil {
+		rerun.Start(ctx, k, rec)
+		return
+	}
 	calls.InheritAcceptance(ctx, k, rec, m.Accepted)
 	if !calls.StartStep(ctx, k, rec) {
 		calls.Wait(ctx, k, rec)

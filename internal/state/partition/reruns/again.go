@@ -33,12 +33,13 @@ func RerunSameCode(ctx *apply.Context, old *call.Record, e *messages.Enqueue, su
 	if refusal := calls.CheckArguments(ctx, id, op, func() string { return subject }, args); refusal != nil {
 		return nil, refusal
 	}
-	if refusal := cmp.Or(calls.CheckRerunOwner(ctx, op, k, old), overload.CheckCapacity(ctx, k, 1, old.Size)); refusal != nil {
+	if refusal := cmp.Or(CheckOwner(ctx, op, k, old), overload.CheckCapacity(ctx, k, 1, old.Size)); refusal != nil {
 		return nil, refusal
 	}
 	rec := calls.Accept(ctx, k, id, lineage.Rerun(old.Call, &messages.Enqueue{Arguments: args, Owner: e.Owner, Content: e.Content, Priority: old.Priority,
 		Policy: old.Policy}), old.Size)
-	rec.SameCommit, rec.Events[0].Note = old.Commit, "rerun of "+subject
-	calls.WaitHere(ctx, k, rec)
+	r := New(old, "rerun of "+subject)
+	r.SameCommit = old.Commit
+	r.Start(ctx, k, rec)
 	return apply.Enqueued(id, rec.State, false), nil
 }

@@ -3,7 +3,8 @@
 //
 // # Records
 //
-// The package has no records of its own. A rerun is an ordinary call.
+// A rerun is an ordinary call. If it is relayed to another shard, the pieces of its journal (state/journal) wait
+// there for the call.
 //
 // # Invariants
 //

@@ -54,6 +54,10 @@ func ReferencesIn(m proto.Message) (refs []messages.Reference) {
 		for _, a := range m.Actors {
 			refs = append(refs, messages.BlobsIn(a.Data.GetState())...)
 		}
+	case *messages.JournalPiece:
+		for _, e := range m.Entries {
+			refs = append(append(refs, e.Arguments.References()...), messages.References(e.Input.GetValue(), e.Unread.GetValue())...)
+		}
 	case *messages.FanOut:
 		refs = m.GetPublish().GetArguments().References()
 	}

@@ -249,7 +249,7 @@ def deadlock(case: Case) -> None:
     first, second = (Actor(case.socket("Account"), key) for key in (case.key, case.key + "-second"))
     for turn in ("same", "later") if isinstance(case.adapter, DurableChild) else ("same",):
         equal(f"the outcome of a wait in the {turn} turn", case.track(first.wait.submit(how, case.call(), turn)).get(TIMEOUT), "deadlock")
-    if how == "children" and not sharded.exempts(f"deadlock of two actors | {case.spelling.name}", sharded.Reason.DEADLOCK_OF_ACTORS):
+    if how == "children":
         waits = [case.track(one.wait.submit(how, {**case.call(), "actor": other._id}, "after an event")) for one, other in ((first, second), (second, first))]
         for wait in waits:
             wait.wait_for("go", TIMEOUT)

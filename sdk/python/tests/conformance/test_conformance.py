@@ -39,8 +39,7 @@ def _why_unsharded(guarantee: str, spelling: Spelling, target: str) -> sharded.R
     """Returns why a cell is exempt from the condition Sharded, if it is."""
     if guarantee == "batching" and target == "actor" and spelling.adapter in _STEPS:  # a workflow relays each of its methods
         return sharded.Reason.COUNTS_PER_SHARD
-    through_another_shard = spelling.adapter in ("durable child", "closure", *_STEPS)
-    return sharded.Reason.DEADLOCK_OF_ACTORS if guarantee == "deadlock" and target == "keyed" and through_another_shard else None
+    return None
 
 
 class Run:

@@ -7,6 +7,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/internal/state/partition/state/item"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/messages"
 )
 
 const feeds = "A/f/"
@@ -15,6 +16,22 @@ const feeds = "A/f/"
 type Feed struct {
 	Created uint64 // when the current stream was created; 0 if there is none
 	Deleted uint64 // when the previous stream was deleted; 0 once that is forgotten
+
+	Origin Origin // zero unless the stream has moved here with its actor
+}
+
+// Origin is where a stream was created. Its offsets keep these numbers in all shards.
+type Origin struct {
+	Partition, Arrived uint32 // as in messages.Stay
+	Created            uint64 // as in that partition's Feed
+}
+
+// Identity returns the stay and the number that the stream's offsets have. current is the actor's present stay.
+func (f Feed) Identity(current *messages.Stay) (*messages.Stay, uint64) {
+	if f.Origin == (Origin{}) {
+		return current, f.Created
+	}
+	return &messages.Stay{Partition: f.Origin.Partition, Arrived: f.Origin.Arrived}, f.Origin.Created
 }
 
 // Stream returns the number of the feed's item.Stream.
@@ -27,7 +44,11 @@ func LoadFeed(view kv.View, id keyed.ID) Feed {
 		return Feed{}
 	}
 	r := codec.Reader{What: "feed of an actor", Rest: value}
-	return Feed{r.Uint(), r.Uint()}
+	f := Feed{Created: r.Uint(), Deleted: r.Uint()}
+	if r.More() {
+		f.Origin = Origin{uint32(r.Uint()), uint32(r.Uint()), r.Uint()}
+	}
+	return f
 }
 
 // Save writes an actor's feed, or deletes it if it is zero.
@@ -36,7 +57,11 @@ func (f Feed) Save(tx kv.Tx, id keyed.ID) {
 		tx.Delete(id.StoreKey(feeds))
 		return
 	}
-	tx.Set(id.StoreKey(feeds), binary.AppendUvarint(binary.AppendUvarint(nil, f.Created), f.Deleted))
+	value := binary.AppendUvarint(binary.AppendUvarint(nil, f.Created), f.Deleted)
+	if o := f.Origin; o != (Origin{}) { // never below Level080
+		value = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(value, uint64(o.Partition)), uint64(o.Arrived)), o.Created)
+	}
+	tx.Set(id.StoreKey(feeds), value)
 }
 
 // WithFeeds returns the actors that have a feed. It is for checks.

@@ -13,6 +13,9 @@ import (
 // the rerun's position, and has no value.
 const heirs = "J/r/"
 
+// remoteHeirs is like heirs for the reruns in other partitions. The key continues with the adopted ID and the rerun's.
+const remoteHeirs = "J/R/"
+
 // maxRecorders limits the IDs that one rerun can adopt. Each rerun in a chain adds at most one.
 const maxRecorders = 64
 
@@ -88,6 +91,38 @@ func Heirs(view kv.View, id messages.CallID, limit int) (seqs []uint64) {
 		}
 	}
 	return seqs
+}
+
+// SetRemoteHeir records whether an open rerun in another partition has adopted an ID.
+func SetRemoteHeir(tx kv.Tx, id, heir messages.CallID, isOpen bool) {
+	if k := slices.Concat([]byte(remoteHeirs), id[:], heir[:]); isOpen {
+		tx.Set(k, []byte{})
+	} else {
+		tx.Delete(k)
+	}
+}
+
+// RemoteHeirs returns up to limit open reruns in other partitions that have adopted an ID.
+func RemoteHeirs(view kv.View, id messages.CallID, limit int) (reruns []messages.CallID) {
+	for k := range scan(view, remoteHeirs+string(id[:])) {
+		if reruns = append(reruns, messages.CallIDFrom(k[len(remoteHeirs)+len(id):])); len(reruns) == limit {
+			break
+		}
+	}
+	return reruns
+}
+
+// DropRemoteHeirs forgets the reruns of a lost partition.
+func DropRemoteHeirs(tx kv.Tx, lost messages.GroupID) {
+	var gone [][]byte
+	for k := range scan(tx, remoteHeirs) {
+		if messages.CallIDFrom(k[len(k)-len(messages.CallID{}):]).Partition() == lost {
+			gone = append(gone, slices.Clone(k))
+		}
+	}
+	for _, k := range gone {
+		tx.Delete(k)
+	}
 }
 
 // CountHeirs returns the size of the index. It is for invariant checks.

@@ -134,6 +134,14 @@ func (t Topic) First(view kv.View, from uint64) *Answer {
 	return nil
 }
 
+// Before returns a topic's newest answer before a position, or nil.
+func (t Topic) Before(view kv.View, seq uint64) *Answer {
+	for key, value := range view.ScanBack(t.prefix(answers), t.key(answers, seq)) {
+		return readAnswer(key, value)
+	}
+	return nil
+}
+
 // Search is like First, and skips the answers that are not late enough. Every answer after one that is
 // late enough must also be. Its cost does not grow with the number of skipped answers.
 func (t Topic) Search(view kv.View, from uint64, lateEnough func(*Answer) bool) *Answer {

@@ -7,6 +7,8 @@
 //	V/s/ socket         the CLASS of a method's socket
 //	V/t/ ACTOR          ActorTransit; absent unless the actor is awaited or must leave
 //	V/q/ ACTOR          the actor may be ready to leave
+//	V/p/ CLASS to(1) id the actor is ready, but waits for disk space or for other large actors
+//	V/d                 the set of partitions that are low on disk space
 //	V/h/ ACTOR seq(8)   a call that waits for the actor to arrive: the version of its route
 //	V/w/ CLASS          the class waits for acknowledgements of the outbox
 //	V/b/ from(16) held(16)         a Wait: its ACTOR
@@ -31,6 +33,8 @@ const (
 	sockets  = "V/s/"
 	transits = "V/t/"
 	queued   = "V/q/"
+	parked   = "V/p/"
+	lowSpace = "V/d"
 	held     = "V/h/"
 	waiting  = "V/w/"
 	relayed  = "V/r/"
@@ -136,7 +140,7 @@ func (c *Class) Delete(tx kv.Tx) {
 	c.SetSockets(tx, nil)
 	dropWaits(tx, c.key(waitsByActor), math.MaxInt)
 	keys := [][]byte{c.key(classes), c.key(waiting)}
-	for _, prefix := range []string{transits, queued} {
+	for _, prefix := range []string{transits, queued, parked} {
 		for key := range scan(tx, c.key(prefix)) {
 			keys = append(keys, append([]byte(nil), key...))
 		}

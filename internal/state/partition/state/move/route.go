@@ -3,6 +3,7 @@ package move
 import (
 	"slices"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
@@ -81,4 +82,30 @@ func (t *Transit) Await(version uint32) bool {
 		t.Awaited = slices.Insert(t.Awaited, at, version)
 	}
 	return !known
+}
+
+// Frozen returns the actors that the partition is sending.
+func (c *Class) Frozen() []*messages.MovedActor {
+	all := slices.Clone(c.Round)
+	for _, l := range c.Large {
+		all = append(all, l.Actor)
+	}
+	return all
+}
+
+// Stay returns the stay to which an actor's copy in this partition belongs.
+func (c *Class) Stay(view kv.View, actor string) *messages.Stay {
+	version := c.Version()
+	if t := c.Transit(view, actor); t.Leaves != 0 {
+		version = t.Leaves - 1
+	} else if len(t.Awaited) > 0 {
+		version = t.Awaited[0]
+	}
+	for version > 1 && c.OwnerAt(version, actor) != c.Here { // the move has not reached the actor yet
+		version--
+	}
+	for version > 1 && c.OwnerAt(version-1, actor) == c.Here {
+		version--
+	}
+	return &messages.Stay{Partition: uint32(c.Here), Arrived: version - 1}
 }

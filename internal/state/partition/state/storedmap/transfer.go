@@ -56,8 +56,8 @@ func StagedGenerations(view kv.View) (all []uint64) {
 	return all
 }
 
-// entryOverhead is what an entry adds to the size of a page, besides its key and value.
-const entryOverhead = 16
+// EntryOverhead is what an entry adds to the size of a page, besides its key and value.
+const EntryOverhead = 16
 
 // Entries returns the entries of all maps from a position on, until they exceed budget bytes. It also
 // returns their size, and the next position, which is nil after the last entry.
@@ -71,7 +71,7 @@ func (h *Head) Entries(view kv.View, from []byte, budget int) (all []*messages.M
 			all = append(all, &messages.MapWrites{Map: name})
 		}
 		m, e := all[len(all)-1], &messages.MapEntry{Key: mapkey.Decode(key[keyAt:]), Value: string(value)}
-		m.Entries, size = append(m.Entries, e), size+len(e.Key)+len(e.Value)+entryOverhead
+		m.Entries, size = append(m.Entries, e), size+len(e.Key)+len(e.Value)+EntryOverhead
 	}
 	return all, size, nil
 }

@@ -101,6 +101,8 @@ const (
 
 	RelayHeldReads Kind = 102 // held reads continue to follow a busy actor; target: as before, with a position before the ID
 
+	FindCycle Kind = 103 // a search for a deadlock across partitions starts; target: a call's ID
+
 	Loans Kind = 110 // a shard reviews the slots that it wants or has lent; target: the processor's ID
 
 	DropBlob       Kind = 56 // a blob has had no reference for long enough; target: its hash
