@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -150,6 +151,8 @@ func TestCommandsWorkWithUploads(t *testing.T) {
 	s.check("(cd && flowcli update processor m --branch main)", "Error...the network cannot read the repository")
 	s.check("flowcli update processor m --branch main", "commit ... is already uploaded")
 	s.await("flowcli run m.v", "2")
+	s.check("commit 30 && commit 31 && flowcli spawn -n m --commit $(git rev-parse HEAD~) && flowcli run m.v", "uploading commit ...\n30")
+	s.check("flowcli update processor m --commit ''", "uploading commit ...")
 	s.check("commit 4 && flowcli add processor -n added -g . -m m", "uploading commit ...")
 
 	s.check(`echo 'processors: [{name: c, gitrepo: ., module: m, sockets: {v: }}]' >flow.yaml`, "")
@@ -263,6 +266,34 @@ func TestUploadsFollowPermissionsAndRules(t *testing.T) {
 	_, err = ada.Update(ctx, &messages.UpdateRequest{Kind: messages.Kind_KIND_PROCESSOR, Name: "two.m", Fields: []string{"processor.branch"},
 		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Branch: "main"}}}})
 	wantError(err, messages.Denied, "only admins")
+}
+
+func TestAPinnedCallFinishesWithItsUploadOnANewWorkerNode(t *testing.T) {
+	t.Parallel()
+	const orders = "from elasticcode import durable, event\n@durable\nasync def order(n):\n    await event('paid')\n    return 'first'\n"
+	l, hidden := newBlindLab(t, chaos.Bin(t), "--role", "server")
+	f, repository := fleetOf(l), l.projectIn(hidden)
+	worker := f.join(1)[0]
+	l.Commit(repository, "data", strings.Repeat(fmt.Sprint(rand.New(rand.NewPCG(1, 1)).Perm(200_000)), 2)) // its pack is a blob
+	var id string
+	for _, version := range []string{"first", "second", "third"} {
+		l.Commit(repository, "m.py", strings.Replace(orders, "first", version, 1))
+		if l.CLI("spawn", "-m", "m", "-g", repository); id == "" {
+			id = l.Submit("m.order", "1")
+			l.awaits(id, "paid")
+		}
+	}
+	l.Must(errors.Join(os.RemoveAll(filepath.Join(hidden, "shop")), worker.Stop()))
+	f.join(1)
+	l.CLI("workflow", "answer", id, "paid")
+	l.allEnd([]string{id})
+	l.WantText("the result", l.Call(id).GetResult(), `"first"`)
+
+	released := exec.Command(filepath.Join(chaos.LastRelease(t), "flowcli"), "spawn", "-n", "m")
+	released.Env = append(os.Environ(), "FLOW_API="+l.Network.Nodes[0].Address(), "FLOW_TOKEN="+strings.TrimSpace(l.CLI("token", "add")))
+	if out, err := released.CombinedOutput(); err != nil {
+		t.Errorf("the last release's flowcli cannot restart the processor: %v\n%s", err, out)
+	}
 }
 
 func TestTheLastReleaseRefusesAnUpload(t *testing.T) {

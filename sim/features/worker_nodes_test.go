@@ -27,7 +27,13 @@ type fleet struct {
 
 func newFleet(t *testing.T, servers int) *fleet {
 	t.Helper()
-	l := newLab(t, servers, "--role", "server")
+	return fleetOf(newLab(t, servers, "--role", "server"))
+}
+
+// fleetOf prepares a network of servers for worker nodes.
+func fleetOf(l *lab) *fleet {
+	t := l.T
+	t.Helper()
 	f := &fleet{lab: l, token: filepath.Join(l.Network.Dir, "token"), pool: &chaos.Network{Bin: l.Network.Bin, Dir: l.Network.Dir}}
 	l.Until("the feature level to rise", soon, func() bool {
 		info, err := l.Client.Network(t.Context())

@@ -120,9 +120,7 @@ func (o *Service) updateCode(ctx context.Context, op string, m *messages.UpdateR
 		if update.Expect == 0 {
 			update.Expect = object.Version
 		}
-		if err := settleUpload(op, object, update); err != nil {
-			return nil, err
-		}
+		settleUpload(object.GetProcessor(), update)
 		processor := merged.GetProcessor()
 		keys := o.guard.LendsKeys(ctx, processor.Gitrepo) || processor.Gitrepo == object.GetProcessor().Gitrepo && object.GetProcessor().Upload == ""
 		// Scaling can change a processor more often than its repository can be read.

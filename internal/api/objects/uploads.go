@@ -167,13 +167,9 @@ func (o *Service) loadUpload(ctx context.Context, p *messages.Processor, own *me
 }
 
 // settleUpload clears the upload of a processor that an update moves to another repository, branch or tag.
-func settleUpload(op string, before *messages.Object, update *messages.Update) error {
-	has, wants := before.GetProcessor(), update.Object.GetProcessor()
-	switch {
-	case wants.External && wants.Upload != has.Upload: // nobody would check that the caller may read the path
-		return messages.Errorf(messages.Invalid, op, subjectOf(before.Kind, before.Name), "%s cannot be changed for a processor on external nodes", uploadField)
-	case !wants.External && wants.Upload != "" && !wants.SameSource(has) && !slices.Contains(update.Fields, uploadField):
-		wants.Upload, update.Fields = "", append(update.Fields, uploadField)
+func settleUpload(before *messages.Processor, update *messages.Update) {
+	p := update.Object.GetProcessor()
+	if p.Upload != "" && !p.External && !p.SameSource(before) && !slices.Contains(update.Fields, uploadField) {
+		p.Upload, update.Fields = "", append(update.Fields, uploadField)
 	}
-	return nil
 }

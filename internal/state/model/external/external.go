@@ -23,7 +23,7 @@ const ExternalField = "processor.external"
 
 // codeSettings are the processor fields that select or build code. External nodes bring their own.
 var codeSettings = strings.Fields("gitrepo branch commit gittag module modulepath requirements python build build_secrets overrides " +
-	"app app_options manage_sockets builtin_echo use_container container_image container_version resolved_commit")
+	"app app_options manage_sockets builtin_echo use_container container_image container_version resolved_commit upload")
 
 // UsesExternal reports whether a processor or a join token needs LevelExternal.
 func UsesExternal(o *messages.Object) bool {
