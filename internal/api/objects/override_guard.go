@@ -22,7 +22,10 @@ func (o *Service) checkOverrides(ctx context.Context, op string, processor *mess
 	}
 	bounded, cancel := context.WithTimeout(ctx, lookPatience)
 	defer cancel()
-	function, err := source.HiddenChange(bounded, old, fresh)
+	function, err := "", o.loadUpload(bounded, old, processor) // another server may have received the old commit
+	if err == nil {
+		function, err = source.HiddenChange(bounded, old, fresh)
+	}
 	subject := subjectOf(processor.Kind, processor.Name)
 	if err != nil {
 		return messages.Errorf(messages.Conflict, op, subject, "cannot check whether an override hides a change of the new commit: %v", err).
