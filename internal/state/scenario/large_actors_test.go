@@ -218,14 +218,14 @@ func TestAMoveThatARemovalHasStoppedContinuesAtTheNextLevel(t *testing.T) {
 	s.expect("", "delay p1 p2", addShards)
 	s.step()
 	s.step()
-	s.expect("", "delay model p2", "deploy shop prune", "task ping")
+	s.expect("", "apply p1 RemoveClass processor=@shop class=Cart")
 	for range 3 {
 		s.step()
 	}
 	if got := s.stateIn(1, "ben"); got != moves.Frozen {
 		t.Fatalf("at the earlier level, the actor is %s", got)
 	}
-	s.expect("", "raise-level 16", "deliver p1 p2", "deliver model p2")
+	s.expect("", "raise-level 16", "deliver p1 p2")
 	s.requireSettled()
 }
 
