@@ -156,7 +156,7 @@ func TestUploadCost(t *testing.T) {
 	}
 	median := func(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
 	t.Logf("medians: %v for an upload, and %v with a shared disk", median(uploaded), median(shared))
-	if median(uploaded) > chaos.SpeedTarget(2*median(shared)) {
+	if !testing.Short() && median(uploaded) > 2*median(shared) { // a busy machine cannot show the ratio
 		t.Error("the upload took more than twice as long")
 	}
 }
