@@ -22,6 +22,8 @@ func (e *Error) inferCode() {
 		e.Code = ErrorCode_STALE_SHARDS
 	case e.Op == "handle message of kind":
 		e.Code = ErrorCode_UNHANDLED_MESSAGE
+	case e.Op == "read repository" && (e.Reason == "no such file or directory" || e.Reason == "permission denied" || e.Reason == "not a git repository"):
+		e.Code = ErrorCode_UNREADABLE_PATH
 	case e.Reason == "it waits for no answer":
 		e.Code = ErrorCode_NO_EVENT_AWAITED
 	case strings.HasPrefix(e.Reason, "it does not wait for "):

@@ -44,6 +44,9 @@ func (c *Call) Weight() int {
 	n += len(c.MailboxKey) + len(c.Leader) + len(c.RelayOf) + len(c.Asked) + len(c.Stalled) + len(c.After) + len(c.SameCommit) + len(c.GetStep().GetCommit())
 	n += len(c.NeededVersion) + len(c.TriedVersion) + len(c.RepairedAs) + len(c.ResolveKey) + len(c.Cause)
 	n += len(c.Misfit) + len(c.MisfitTag) + len(c.Error.GetMisfit())
+	if c.Written != 0 || c.PlugsOf != "" || c.PausedByParent {
+		n += 4*field + len(c.PlugsOf)
+	}
 	if c.LastError != nil {
 		n += field + proto.Size(c.LastError)
 	}

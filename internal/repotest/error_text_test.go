@@ -38,12 +38,12 @@ var errorTextRule = sourceRule{
 		"internal/connectors/builtin/files.go":               "package os",
 		"internal/connectors/expr/":                          "the CEL library",
 		"internal/worker/python/flow_runner/django_limit.py": "database drivers",
-		"internal/worker/python/flow_runner/functions.py":    "Python's AttributeError",
 		"raftstore/pebblekv/pebblekv.go":                     "Pebble",
 		"raftstore/votes.go":                                 "the contract of raft.StableStore",
 		"sdk/go/flow/errors.go":                              "the error types of users' functions",
 		"sdk/go/internal/api/transport.go":                   "net.OpError",
 		"sdk/python/elasticcode/_durable/_operations.py":     "AnyIO",
+		"sdk/python/elasticcode/_old_editions/_hints.py":     "Python's AttributeError",
 		"ui/src/code/code-editor.tsx":                        "the line number in a parser's error",
 
 		// These do not depend on an error's meaning, or are checkers.

@@ -41,12 +41,7 @@ type Outcome struct {
 // Explain replaces a node's error about a path that it cannot read with the reason why nothing was uploaded.
 // It returns other errors unchanged.
 func (o Outcome) Explain(err error) error {
-	refusal, ok := errors.AsType[*messages.Error](err)
-	if !ok || o.obstacle == nil {
-		return err
-	}
-	isOld := messages.CodeOf(o.obstacle) == messages.ErrorCode_UPGRADE_REQUIRED // such a node may send no code
-	if refusal.Code == messages.ErrorCode_UNREADABLE_PATH || isOld && refusal.Op == "read repository" && errors.Is(err, messages.NotFound) {
+	if o.obstacle != nil && messages.CodeOf(err) == messages.ErrorCode_UNREADABLE_PATH {
 		return o.obstacle
 	}
 	return err

@@ -18,7 +18,9 @@ if TYPE_CHECKING:
 _METHOD = "Access/CreateScopedToken"
 
 
-def scoped_token(target: Actor[Any] | Result[Any], *, methods: Iterable[str] = (), watch: bool = False, history: bool = False, subject: str = "", expire: float | str | timedelta = "15m") -> str:
+def scoped_token(
+    target: Actor[Any] | Result[Any], *, methods: Iterable[str] = (), watch: bool = False, history: bool = False, subject: str = "", expire: float | str | timedelta = "15m"
+) -> str:
     """Returns a [scoped token](../guides/scoped-tokens.md), with which an end user can reach one actor or follow one call.
 
     For an actor, the token allows the named `methods`, and with `watch` its notifications. With `history`, that includes
