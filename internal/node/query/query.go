@@ -167,7 +167,7 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 	case *messages.QueryRequest_Dead:
 		to.Dead = letters.List(view, q.Dead)
 	case *messages.QueryRequest_Redrive:
-		replies, err := letters.WouldRedrive(view, messages.GroupID(request.GetGroup()), now, q.Redrive)
+		replies, err := partition.WouldRedrive(view, messages.GroupID(request.GetGroup()), now, q.Redrive)
 		if err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ func cancel(ctx *apply.Context, c *messages.Cancel) (*messages.Reply, *messages.
 }
 
 func steer(ctx *apply.Context, c *messages.Steer) (*messages.Reply, *messages.Error) {
-	if c.FromParent && ctx.Partition.Level >= messages.Level080 {
+	if c.FromParent { // its sender can reach Level080 before this partition does
 		workflows.SteerStep(ctx, messages.CallIDFrom(c.Workflow), c.Pause)
 		return &messages.Reply{}, nil
 	}

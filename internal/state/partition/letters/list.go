@@ -4,24 +4,9 @@ import (
 	"encoding/hex"
 
 	"github.com/elasticcode/flow/internal/state/kv"
-	"github.com/elasticcode/flow/internal/state/partition/apply"
-	"github.com/elasticcode/flow/internal/state/partition/durable"
-	"github.com/elasticcode/flow/internal/state/partition/gates"
-	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/state/dead"
 	"github.com/elasticcode/flow/messages"
 )
-
-// WouldRedrive returns the reply that a redrive command would get, without changing the state.
-func WouldRedrive(view kv.View, group messages.GroupID, now int64, c *messages.RedriveDead) (*messages.Replies, error) {
-	ctx := apply.New(kv.NewOverlay(view), group, now, new(apply.Recent), gates.Deliver) // the overlay is discarded
-	ctx.Journals, ctx.Moves = durable.Journals{}, moves.Protocol{}
-	reply, refusal := Redrive(ctx, c)
-	if refusal != nil {
-		return nil, refusal
-	}
-	return reply.GetReplies(), nil
-}
 
 // MaxExamined limits the dead letters that one page examines. With a filter, an empty page can
 // still have a next page.

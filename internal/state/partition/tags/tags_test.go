@@ -209,6 +209,20 @@ func TestGateKeepsTheTagsOnWhichItsInputsAgree(t *testing.T) {
 	w.finds("tenant=acme", 1, 0)
 }
 
+func TestAPreviewOfARedriveCanFailACallThatFeedsAnotherGate(t *testing.T) {
+	w := newWorld(t)
+	w.Link(Adder+"; S RESULT T one; G RESULT T two", func(c *messages.ConfigureSocket) { c.GateTimeout = 5000 })
+	w.Do(tagged(ToGate("one", "one", "1"), "", "tenant=acme"))
+	w.Later(6 * Second)
+	w.Ticks()
+	w.Do(tagged(ToGate("two", "two", "2"), "", "tenant=other"))
+	replies, err := partition.WouldRedrive(w.State, Partition, w.Now, &messages.RedriveDead{Ids: [][]byte{ID("one").Bytes()}})
+	if err != nil || len(replies.Replies) != 1 || replies.Replies[0].GetError() != nil {
+		t.Errorf("got %v and the error %v", replies, err)
+	}
+	w.WantGate("S", "one:0 two:1")
+}
+
 func TestRedriveKeepsTheSentTags(t *testing.T) {
 	for _, socket := range []string{"A", "F", "add"} {
 		w := newWorld(t)
