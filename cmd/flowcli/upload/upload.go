@@ -28,6 +28,8 @@ type Request struct {
 	// Implied means that the address comes from Has. Anyone who can change that processor has then chosen it,
 	// so only the repository of the working directory is uploaded.
 	Implied bool
+	// IsSave means that `flowcli dev` has just saved the commit in its private repository.
+	IsSave bool
 	// Needed is called once the network turns out not to read the commit. An error prevents the upload. It can
 	// be nil.
 	Needed func() error
@@ -51,6 +53,10 @@ func (o Outcome) Explain(err error) error {
 // not on this machine.
 func Ensure(ctx context.Context, c *cli.CLI, net *client.Client, r Request) (Outcome, error) {
 	p := r.Wants
+	if worktree.IsStore(p.Gitrepo) && !r.IsSave { // only dev knows whether its last save has ignored files
+		p.Upload = r.Has.GetUpload()
+		return Outcome{}, nil
+	}
 	if p.Upload = ""; p.SameSource(r.Has) {
 		p.Upload = r.Has.GetUpload() // without a local commit, the processor keeps its code
 	}

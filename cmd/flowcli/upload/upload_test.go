@@ -135,6 +135,19 @@ func TestAReferenceSelectsTheCommit(t *testing.T) {
 	}
 }
 
+func TestOnlyDevUploadsItsSaves(t *testing.T) {
+	p := newProject(t)
+	p.commit(".npmrc", "a token")
+	saves := filepath.Join(t.TempDir(), "elasticflow", "dev", "shop")
+	p.must(errors.Join(os.MkdirAll(filepath.Dir(saves), 0o700), os.Rename(p.dir, saves)))
+	p.dir = saves
+	for packs, isSave := range []bool{false, true} {
+		if _, err := p.ensure(Request{Wants: &messages.Processor{}, IsSave: isSave}); err != nil || len(p.packs) != packs {
+			t.Errorf("with IsSave %t: got %d packs and the error %v", isSave, len(p.packs), err)
+		}
+	}
+}
+
 func TestNothingIsSentWithoutNeed(t *testing.T) {
 	p := newProject(t)
 	p.commit("a", "1")

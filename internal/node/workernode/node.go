@@ -109,6 +109,9 @@ func Run(ctx context.Context, settings config.Config, level uint32) (err error) 
 	}
 	select {
 	case err = <-moved:
+		if settings.JoinsByURL() {
+			break // its reverse connections need no address, so its calls can finish
+		}
 		stopFollowing()
 		w.agent.Stop(following) // the servers cannot reach this node, so its calls run again elsewhere
 		<-rejected

@@ -88,7 +88,8 @@ func newPlan(c *cli.CLI) *cobra.Command {
 		Use:   "plan FILE",
 		Short: "Preview the changes that a compose file would make",
 		Long: `Preview the changes that a compose file would make, without applying them. Use - to
-read the file from stdin.
+read the file from stdin. If the network cannot read a local repository, the plan uploads
+its commit, and deploys nothing.
 
 Each change is marked with a symbol:
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/cmd/flowcli/upload"
-	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -17,12 +16,8 @@ func (s *spawning) upload(ctx context.Context) (upload.Outcome, error) {
 		return upload.Outcome{}, err
 	}
 	has, wants := there.GetObject().GetProcessor(), s.processor.GetProcessor()
-	if worktree.IsStore(wants.Gitrepo) && !s.WorkingFiles { // only dev knows whether its last save has ignored files
-		wants.Upload = has.GetUpload()
-		return upload.Outcome{}, nil
-	}
 	outcome, err := upload.Ensure(ctx, s.c, s.net, upload.Request{Name: s.processor.Name, Wants: wants, Has: has,
-		Implied: !slices.Contains(s.paths, "processor.gitrepo"), Needed: s.BeforeUpload})
+		Implied: !slices.Contains(s.paths, "processor.gitrepo"), IsSave: s.WorkingFiles, Needed: s.BeforeUpload})
 	s.sendIf(upload.MustSend(has, wants), upload.Field)
 	return outcome, err
 }
