@@ -33,7 +33,7 @@ func TestReleasedSpellingsRemain(t *testing.T) {
 }
 
 func TestEverySettableFieldIsDeclared(t *testing.T) {
-	apiOnly := []string{"processor.auto", "processor.resolved_commit", "socket.calls_paused"}
+	apiOnly := []string{"processor.auto", "processor.resolved_commit", "processor.upload", "socket.calls_paused"}
 	for kind, m := range map[string]proto.Message{"processor": &messages.Processor{}, "socket": &messages.Socket{}} {
 		fields := m.ProtoReflect().Descriptor().Fields()
 		for i := range fields.Len() {

@@ -87,6 +87,7 @@ var systemFields = map[string]string{
 	"join-token.processor":          "add has its own flag, --processor",
 	"join-token.max_nodes":          "add has its own flag, --max-nodes",
 	"join-token.sealed":             "set by the node",
+	"join-token.parent":             "set by the node",
 	"join-token.fingerprint":        "set by the node",
 	"user.oidc":                     "set by a login with OpenID Connect",
 }
