@@ -60,6 +60,10 @@ func (m *memory) Latest(_ context.Context, read func(kv.View, uint64) error) err
 
 func (m *memory) Readable(context.Context, kv.View) func(*messages.Object) bool { return nil }
 
+func (m *memory) CheckOverrides(context.Context, *messages.Object, *messages.Processor, string) error {
+	return nil
+}
+
 func (m *memory) SeesAccounts(context.Context) bool { return !m.blind }
 
 func (m *memory) Change(_ context.Context, command proto.Message) (*messages.ObjectResponse, error) {

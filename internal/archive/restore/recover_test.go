@@ -117,8 +117,8 @@ func TestRecoveryFromInconsistentGroups(t *testing.T) {
 		t.Error(err)
 	}
 	if err := w.groups[0].View(func(view kv.View, _ uint64) error {
-		if model.IsPaused(view) {
-			t.Error("it is paused")
+		if !model.IsPaused(view) {
+			t.Error("the recovered network is not paused")
 		}
 		return model.Check(view)
 	}); err != nil {

@@ -15,11 +15,13 @@ import (
 
 // This file omits the records that another shard lists: relayed calls, and the copies of answers.
 
-// copyStores returns the internal sockets whose answers are copies.
+// copyStores returns the internal sockets whose answers are copies that lists omit.
 func copyStores(view kv.View) (stores []*socket.Socket) {
 	for _, k := range socket.WithPrefix(view, messages.AnswersSocket("")) {
-		if newest := match.Newest(view, k.Number, 1); len(newest) > 0 && shard.IsCopy(call.At(view, call.Place{Seq: newest[0]}).Call) {
-			stores = append(stores, k)
+		for _, oldest := range match.Oldest(view, k.Number, 0, 1) {
+			if c := call.At(view, call.Place{Seq: oldest}).Call; shard.IsCopy(c) && !shard.IsEarlyCopy(c) {
+				stores = append(stores, k)
+			}
 		}
 	}
 	return stores

@@ -41,8 +41,13 @@ func listedCallFacts(w *world) (facts []fact) {
 	for _, g := range w.partitions() {
 		page := partition.ListShownCalls(g.state, &messages.ListCallsRequest{Ascend: true, Rows: messages.MaxPageRows}, nil, 0, w.now)
 		total += int(page.Total)
+		listsCopies := map[string]bool{} // by socket
 		for _, row := range page.Calls {
 			c := stored[messages.CallIDFrom(row.Id)]
+			if listsCopies[c.Socket] = listsCopies[c.Socket] || shard.IsEarlyCopy(c); listsCopies[c.Socket] {
+				total--
+				continue
+			}
 			var name string
 			if isStoredAnswer(c) {
 				name = "call of " + w.answerName(c)

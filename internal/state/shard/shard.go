@@ -76,6 +76,10 @@ func IsCopy(c *messages.Call) bool {
 	return isAnswer && len(c.Parents) > 0
 }
 
+// IsEarlyCopy reports whether a call is a copy from below Level080. Lists showed those, and a socket's lists stay
+// as they were until retention has dropped the last one.
+func IsEarlyCopy(c *messages.Call) bool { return IsCopy(c) && c.Written == 0 }
+
 // IsRelayed reports whether a call follows, or has followed, a call in another shard.
 func IsRelayed(c *messages.Call) bool {
 	return len(c.Leader) > 0 && messages.CallIDFrom(c.Leader).Partition() != messages.CallIDFrom(c.Id).Partition()

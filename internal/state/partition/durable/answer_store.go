@@ -38,6 +38,9 @@ func AcceptAnswer(ctx *apply.Context, store *socket.Socket, id messages.CallID, 
 	if len(in.Value) > 0 {
 		e.Arguments = messages.Only(in.Value)
 	}
+	if original != nil {
+		e.Written = in.Time // when home stored it
+	}
 	rec := calls.Accept(ctx, store, id, e, call.Size(e.Arguments))
 	rec.State, rec.Events[0].Note = messages.CallState_QUEUED, "event "+in.Event+", match "+in.Match
 	if original != nil {

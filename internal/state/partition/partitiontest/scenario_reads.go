@@ -138,7 +138,14 @@ func matches(q *messages.ListCallsRequest, rec *call.Record) bool {
 // checkList compares the joined pages of a list with a search through all records.
 func checkList(view kv.View, now int64, all []*call.Record, q *messages.ListCallsRequest) {
 	checkPages(all, q, func(cursor []byte) *messages.CallPage { return partition.ListCalls(view, q, cursor, 0, now) })
-	shown, differs := slices.DeleteFunc(slices.Clone(all), func(rec *call.Record) bool { return rec.Relayed() || shard.IsCopy(rec.Call) }), false
+	listsCopies := map[string]bool{} // by socket
+	for _, rec := range all {
+		listsCopies[rec.Socket] = listsCopies[rec.Socket] || shard.IsEarlyCopy(rec.Call)
+	}
+	isOmitted := func(rec *call.Record) bool {
+		return rec.Relayed() || shard.IsCopy(rec.Call) && !listsCopies[rec.Socket]
+	}
+	shown, differs := slices.DeleteFunc(slices.Clone(all), isOmitted), false
 	for i, rec := range shown {
 		if state := rec.ShownState(); state != rec.State {
 			shown[i], differs = &call.Record{Call: proto.CloneOf(rec.Call)}, true
