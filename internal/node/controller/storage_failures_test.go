@@ -207,7 +207,7 @@ func TestSweeperKeepsAllCodeIfACheckFails(t *testing.T) {
 				a.hang("query")
 				output = nil
 			case "catch up with 0":
-				wait, output = wait+10*time.Minute, []string{"error=\"wait"}
+				wait, output = wait+10*time.Second, []string{"this node is behind"}
 			}
 			a.expect(wait, output...)
 			stop()
