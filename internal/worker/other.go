@@ -29,6 +29,7 @@ func (p *Process) Fence(time.Time)                  {}
 func (p *Process) announceShutdown(time.Time)       {}
 func (p *Process) Kill()                            {}
 func (p *Process) leave()                           {}
+func (p *Process) shutDown()                        {}
 func (p *Process) Recall() int                      { return 0 }
 func (p *Process) Resume()                          {}
 func (p *Process) Appended(messages.CallID, uint32) {}
