@@ -30,8 +30,8 @@ import (
 // Durable, and nothing is sent.
 //
 // When the call is cancelled, one wait cancels the children that it is waiting for, and returns
-// [ErrCancelled] after they have ended. Later waits work, so the function can compensate. If a wait for
-// one child finds that it has finished, it returns the result, and the next wait is cancelled instead.
+// [ErrCancelled] after they have ended. Later waits work, so the function can compensate. If [Future.Wait]
+// finds that its child has finished, it returns the result, and the next wait is cancelled instead.
 type Durable struct {
 	coroutine
 	id, seed string

@@ -19,7 +19,7 @@ func (f Future[T]) future() *future { return f.f }
 // Wait waits until the future has completed, and returns its outcome. It can be called again. A failed
 // call or step returns a [*RemoteError].
 func (f Future[T]) Wait(d *Durable) (T, error) {
-	if _, err := d.first(d.enter(), d.own(f)); err != nil {
+	if _, err := d.first(d.enter(), d.own(f), true); err != nil {
 		var zero T
 		return zero, err
 	}
@@ -114,7 +114,7 @@ func (d *Durable) First(futures ...Waitable) (int, error) {
 	if len(futures) == 0 {
 		panic("flow: First needs at least one future")
 	}
-	return d.first(d.enter(), d.own(futures...))
+	return d.first(d.enter(), d.own(futures...), false)
 }
 
 // All waits until every future has completed, even if some fail, and joins their errors.
@@ -152,7 +152,7 @@ func (d *Durable) all(line string, futures []*future) error {
 		if left = slices.DeleteFunc(left, func(f *future) bool { return f.done && !d.isCancelledBefore(f.at) }); len(left) == 0 {
 			return nil
 		}
-		if _, err := d.first(line, left); err != nil {
+		if _, err := d.first(line, left, false); err != nil {
 			return err
 		}
 	}
@@ -162,8 +162,9 @@ func (d *Durable) isCancelledBefore(m moment) bool {
 	return d.cancellation != nil && d.shields == 0 && d.cancellation.moment().before(m)
 }
 
-// first implements every wait. It returns what happened first, however late the function runs.
-func (d *Durable) first(line string, futures []*future) (int, error) {
+// first implements every wait. It returns what happened first, however late the function runs. Only
+// Future.Wait may defer a cancellation, so a wait for several futures does not depend on their number.
+func (d *Durable) first(line string, futures []*future, mayDefer bool) (int, error) {
 	for listed := false; ; listed = true {
 		best, at, unanswered := -1, moment{1<<63 - 1}, false
 		mayBeStored := d.turn.UnreadAnswers // the node cannot know that for a new match
@@ -190,7 +191,7 @@ func (d *Durable) first(line string, futures []*future) (int, error) {
 			d.block(line, futures, ready)
 		case cancels:
 			cancellation := *d.cancellation
-			if err := d.interrupt(line, futures); !d.deferCancellation(cancellation, futures) {
+			if err := d.interrupt(line, futures); !mayDefer || !d.deferCancellation(cancellation, futures[0]) {
 				return -1, err
 			}
 			return 0, nil
@@ -227,8 +228,8 @@ func (d *Durable) interrupt(line string, futures []*future) error {
 
 // deferCancellation moves the call's cancellation after the result of a wait's only child, and reports whether
 // it did. It does so only once, or children that finish immediately could delay the cancellation forever.
-func (d *Durable) deferCancellation(cancellation input, futures []*future) bool {
-	if f := futures[0]; d.defers && !cancellation.isDeferred && len(futures) == 1 && f.request != nil && f.err == nil {
+func (d *Durable) deferCancellation(cancellation input, f *future) bool {
+	if d.defers && !cancellation.isDeferred && f.request != nil && f.err == nil {
 		cancellation.Time, cancellation.isDeferred = f.at.time(), true
 		d.cancellation, d.cancelled = &cancellation, false
 		return true
