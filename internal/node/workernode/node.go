@@ -114,7 +114,9 @@ func Run(ctx context.Context, settings config.Config, level uint32) (err error) 
 		}
 		stopFollowing()
 		w.agent.Stop(following) // the servers cannot reach this node, so its calls run again elsewhere
-		<-rejected
+		if err := <-rejected; err != nil {
+			w.log.Debug("stopped following the servers", "error", err)
+		}
 		w.announceLeave(ctx, true) // it returns as another node, which may need the same name
 		return err
 	case err = <-rejected:
