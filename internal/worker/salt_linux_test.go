@@ -43,7 +43,7 @@ func checkUUIDs(t *testing.T, s *subject) {
 				if salt != nil || runtime == "" {
 					t.Errorf("turn %d with the runtime %q has reported a salt", w.Turn.Turn.Number, runtime)
 				}
-				salt = reported
+				salt = reported[:len(reported)/2]
 			}
 			return done
 		}

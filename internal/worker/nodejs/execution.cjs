@@ -3,7 +3,7 @@
 // Stored journals depend on these rules, which docs/internals/worker-protocol.md specifies.
 
 const { AsyncResource } = require('node:async_hooks');
-const { createHash, randomBytes } = require('node:crypto');
+const { createHash } = require('node:crypto');
 const { Cancelled, Refused, remoteError } = require('elasticcode/lib/errors.cjs');
 const { BLOB_PATH, STORED_URL } = require('elasticcode/lib/tags.cjs');
 const { BadResult, decode } = require('elasticcode/lib/values.cjs');
@@ -89,7 +89,7 @@ class Execution extends Transaction {
   durable = this;
   time = 0; // of the running turn, in Unix microseconds
   shouldContinue = false;
-  salt = ''; // the secret of uuid() in hex, once it is drawn
+  salt = ''; // the secret of uuid() in hex; empty in a round with the rules of 0.7.0
   replaying = false; // the running turn is a recorded one
   id = ''; // of the call
   recordedId = ''; // what the running turn sees instead of that ID
@@ -399,7 +399,7 @@ class Execution extends Transaction {
     const n = Buffer.alloc(8);
     n.writeUIntBE(this.count(purpose), 2, 6);
     // The seed is no secret, because it is the call's key, and follows from its ID.
-    const salt = purpose === 'uuid' && this.runner ? (this.salt ||= randomBytes(16).toString('hex')) : '';
+    const salt = purpose === 'uuid' ? this.salt : '';
     return createHash('sha256').update(this.seed + salt, 'hex').update(purpose).update(n).digest();
   }
 

@@ -2,6 +2,7 @@
 // Runs and replays the turns of a durable call, as docs/internals/worker-protocol.md specifies.
 // Stored journals depend on these rules, so a change needs a new VERSION.
 
+const { randomBytes } = require('node:crypto');
 const { Cancelled, Snooze } = require('elasticcode/lib/errors.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const { REQUEST } = require('./execution.cjs');
@@ -100,7 +101,7 @@ class Coroutine {
     if (problem) throw this.stall('mismatch', '', problem);
     await this.advance(turn);
     const members = [`"runtime":"${RUNTIME}${execution.runner}","version":${execution.version}`, ...execution.replies.members(), ...execution.branches.members(), ...execution.answers.members()];
-    if (execution.salt && !turn.salt) members.push(`"salt":"${execution.salt}"`);
+    if (execution.salt && !turn.salt) members.push(`"salt":"${execution.salt}${randomBytes(16).toString('hex')}"`);
     if (execution.items.length) members.push(`"items":[${execution.items.splice(0)}]`);
     const requests = this.take();
     if (requests.length) members.push(`"requests":[${requests}]`);

@@ -138,10 +138,7 @@ func malformed(h *journal.Head, c *messages.Changes) string {
 	return ""
 }
 
-const (
-	digestSize = 16
-	saltSize   = 16
-)
+const digestSize = 16
 
 // commit records the planned turn and sends its requests.
 func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Head, c *messages.Changes) {
@@ -156,9 +153,7 @@ func commit(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 			h.Version = c.Version
 		}
 	}
-	if h.Salt == "" && len(c.Salt) == saltSize && ctx.Partition.Level >= messages.Level080 {
-		h.Salt = string(c.Salt)
-	}
+	keepDrawnSalt(ctx, k, h, c.Salt)
 	calls.SetStalled(ctx, k, rec, "")
 	if !plant.On(plant.CrashesAccumulate) {
 		calls.ForgetCrashes(ctx, k, rec)

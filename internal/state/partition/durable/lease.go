@@ -113,6 +113,9 @@ func prepare(ctx *apply.Context, p *processor.Processor, rec *call.Record, ofWor
 			h.Pin = pin(ctx, p, ofWorkflow)
 		}
 	}
+	if h.Turns == 0 && h.Salt == "" {
+		h.Salt = deriveSalt(ctx.MustSocket(rec.Socket), h)
+	}
 	if plant.On(plant.PinDropped) && h.Pin != "" {
 		journal.Release(ctx.Tx, p.ID, h.Pin)
 		h.Pin = ""

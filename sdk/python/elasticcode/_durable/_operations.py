@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import os
 import re
 import sys
 from collections import deque
@@ -56,7 +55,7 @@ class Operations(Transaction):
     def __init__(self, program: Program, seed: str, version: int) -> None:
         super().__init__(program.actor, program.actor_id, program.subject)
         self.program, self.seed, self.version = program, seed, version
-        self.salt: str | None = None  # the secret of uuid() in hex: "" until it is drawn, and None in a round with the rules of 0.7.0
+        self.salt = ""  # the secret of uuid() in hex; empty in a round with the rules of 0.7.0
         self.loop = TurnLoop(int(seed[:12], 16), program.file, version)
         self.commits_answers = version >= 2
         self.answers = Answers()
@@ -237,14 +236,8 @@ class Operations(Transaction):
         """Returns the next 32 pseudorandom bytes for a purpose."""
         n = self._counters.get(purpose, 0)
         self._counters[purpose] = n + 1
-        salt = self._draw_salt() if purpose == b"uuid" else ""
+        salt = self.salt if purpose == b"uuid" else ""  # the seed is no secret, because it is the call's `key`
         return sha256(bytes.fromhex(self.seed + salt) + purpose + n.to_bytes(8, "big")).digest()
-
-    def _draw_salt(self) -> str:
-        """Returns the round's secret. The seed cannot be one, because it is the call's `key`, and follows from its ID."""
-        if self.salt == "":
-            self.salt = os.urandom(16).hex()
-        return self.salt or ""
 
     def continue_as_new(self, args: str) -> Continuation:
         self._continuation = Continuation(args)

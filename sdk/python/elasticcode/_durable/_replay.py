@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 import sys
 from collections import Counter, deque
 from collections.abc import Coroutine
@@ -68,7 +69,8 @@ class Execution(Operations):
         """runtime is the one that the turn has. Its suffix selects the rules for races, refused sends and UUIDs."""
         super().__init__(program, seed, version)
         self.runtime = RUNTIME + (_RUNNER if runtime.endswith(_RUNNER) else "")
-        self.salt = salt if runtime.endswith(_RUNNER) else None
+        if runtime.endswith(_RUNNER):
+            self.salt = salt or os.urandom(16).hex()
         self.number = 0  # of the last turn
         self.should_continue = False
         self.recorded_id = ""  # what the last turn saw instead of the call's own ID
@@ -105,7 +107,7 @@ class Execution(Operations):
             raise Stall("forbidden_io", f"turn {self.number}: Snooze cannot be used in a durable function; use sleep, or snooze in a step")
         members = [f'"runtime":"{self.runtime}","version":{self.version}', *self.replies.members(), *self.branches.members(), *self.answers.members()]
         if self.salt and "salt" not in turn:
-            members.append(f'"salt":"{self.salt}"')
+            members.append(f'"salt":"{self.salt}{os.urandom(16).hex()}"')
         if self._items:
             members.append(f'"items":[{",".join(self._items)}]')
             self._items.clear()

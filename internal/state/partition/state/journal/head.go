@@ -70,7 +70,7 @@ type Head struct {
 type Round struct {
 	Number  uint32
 	Seed    [16]byte
-	Salt    string // the secret of uuid(), as reported by the first turn that needed it; from Level080 on
+	Salt    string // the secret of uuid(); from Level080 on
 	Runtime string // as reported by the first turn
 	Version uint32 // of the replay rules; 0 means 1
 

@@ -82,6 +82,8 @@ type Socket struct {
 
 	Relayed      counters.Counts // the part of Counts that follows calls in other shards
 	RelayedTicks uint64          // the open ones among them that schedules have created
+
+	Secret string // from which its durable calls derive their salts; it never changes once it is set
 }
 
 // Shown returns the counts that people see. A relayed call counts only in the shard that runs it.
@@ -293,6 +295,9 @@ func (s *Socket) readState(value []byte) {
 	if r.More() {
 		s.Unsent = r.Uint()
 	}
+	if r.More() {
+		s.Secret = r.Text()
+	}
 }
 
 // SaveState writes how the socket's calls stand.
@@ -319,7 +324,8 @@ func (s *Socket) SaveState(tx kv.Tx) {
 	for _, back := range s.Ended.Backs {
 		b = binary.AppendUvarint(b, back)
 	}
-	hasRelayed := s.Relayed != counters.Counts{} || s.Unsent > 0 // never below Level070
+	hasUnsent := s.Unsent > 0 || s.Secret != ""               // never below Level080
+	hasRelayed := s.Relayed != counters.Counts{} || hasUnsent // never below Level070
 	hasRetries := s.Retries != Retries{} || hasRelayed
 	if s.Metrics.Started() || s.RetainedBytes > 0 || hasRetries { // never below LevelMetrics
 		b = s.Metrics.Append(s.append(binary.AppendUvarint(b, s.Pending)))
@@ -337,8 +343,11 @@ func (s *Socket) SaveState(tx kv.Tx) {
 	if hasRelayed {
 		b = binary.AppendUvarint(s.Relayed.Append(b), s.RelayedTicks)
 	}
-	if s.Unsent > 0 { // never below Level080
+	if hasUnsent {
 		b = binary.AppendUvarint(b, s.Unsent)
+	}
+	if s.Secret != "" {
+		b = codec.Text(b, s.Secret)
 	}
 	tx.Set(numbered(states, s.Number), b)
 	if !s.Limit.None() && !plant.On(plant.RateForgotten) {
