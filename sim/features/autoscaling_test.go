@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/internal/testsupport/conditions"
+	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/chaos"
 )
 
@@ -84,4 +85,26 @@ func TestDemandFollowsCallsWithinLimits(t *testing.T) {
 	f.Until("the deadlock to be explained", soon, func() bool { return strings.Contains(f.CLI("explain", "call", id), "quota team allows no more slots") })
 	f.CLI("delete", "quota", "team")
 	f.Ended(id, "finished")
+}
+
+func TestAddingConcurrencyReplacesOnlyTheDefaultLimit(t *testing.T) {
+	conditions.Skip(t, conditions.CountsPerShard, conditions.Sharded)
+	const table = "[tool.elasticcode]\napp = \"shop\"\nedition = 3\n"
+	l := newLab(t, 1)
+	repository := l.NewRepository("pyproject.toml", table)
+	l.Commit(repository, "shop.py", "from elasticcode import task\n\n@task\ndef f(): ...\n")
+	spawn := func(name string) string { return "spawn -g " + repository + " --prefix " + name + " -n " + name }
+	l.exits(spawn("default"), 0, "processor default: added")
+	l.exits(spawn("chosen"), 0, "processor chosen: added")
+	l.exits(spawn("two")+" -w 2", 0, "processor two: added")
+
+	l.Commit(repository, "pyproject.toml", table+"concurrency = 8\n")
+	l.exits(spawn("default"), 0, "changed from -w 1 to -w auto")
+	l.exits(spawn("chosen")+" -w 1", 0, "-w 1 still limits")
+	l.exits(spawn("two"), 0, "-w 2 still limits")
+	for name, want := range map[string]string{"default": "auto", "chosen": "1", "two": "2"} {
+		found, err := l.Client.Get(t.Context(), messages.Kind_KIND_PROCESSOR, name)
+		l.Must(err)
+		l.WantText("-w of "+name, found.Object.GetProcessor().ConcurrencyText(), want)
+	}
 }

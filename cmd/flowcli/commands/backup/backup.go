@@ -44,8 +44,8 @@ func New(c *cli.CLI) *cobra.Command {
 		Long: `Back up a running network to a file.
 
 The backup contains every call that was acknowledged before it started, and all
-objects, schedules, gates and dead letters. It does not contain code, which is fetched
-from git again.
+objects, schedules, gates and dead letters. It contains uploaded code. Code from a
+git server is fetched again.
 
 If the target is a directory, each backup is written to a new file with a timestamp in
 its name. Use - to write to stdout, for example to encrypt or upload the backup.

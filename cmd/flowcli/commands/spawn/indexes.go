@@ -16,6 +16,9 @@ func (s *spawning) finish(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := s.makeRoomForConcurrency(ctx); err != nil {
+		return err
+	}
 	if err := s.reportShards(ctx); err != nil {
 		return err
 	}

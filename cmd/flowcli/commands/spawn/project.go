@@ -139,7 +139,7 @@ func (s *spawning) inspect(ctx context.Context) (*messages.InspectResponse, erro
 	}
 	p := s.withDeployedCode(ctx)
 	found, err := s.net.Inspect(ctx, p)
-	s.noteConcurrency(ctx, cmp.Or(found.GetProject(), s.table))
+	s.concurrency = s.addedConcurrency(ctx, cmp.Or(found.GetProject(), s.table))
 	if err != nil {
 		return nil, uploaded.Explain(err)
 	}
@@ -178,19 +178,6 @@ func (s *spawning) checkIgnoredTable() error {
 	}
 	return refusal.WithHint("Python code uses the nearest table in a %s, and Node.js code the nearest in a %s; if the code is not in the folder %s, choose its file with --module-path",
 		project.Pyproject, project.PackageJSON, path.Dir(s.table.File))
-}
-
-// noteConcurrency prints a warning if the table's concurrency cannot take effect. The table may be nil.
-func (s *spawning) noteConcurrency(ctx context.Context, table *messages.Project) {
-	if table.GetConcurrency() == 0 {
-		return
-	}
-	there, _ := s.net.Get(ctx, messages.Kind_KIND_PROCESSOR, s.processor.Name) // a new processor gets -w auto
-	has, wants := there.GetObject().GetProcessor(), s.processor.GetProcessor()
-	if has != nil && has.NodeConcurrency == 0 && !has.Auto && !wants.Auto && max(has.Concurrency, wants.Concurrency) < table.Concurrency {
-		s.c.Notef("warning: -w %d still limits the calls of processor %s; for the concurrency of %d to take effect, run: flowcli update processor %[2]s -w auto",
-			cmp.Or(wants.Concurrency, has.Concurrency), s.processor.Name, table.Concurrency)
-	}
 }
 
 // noteEdition prints a note if the processor runs code of another edition.

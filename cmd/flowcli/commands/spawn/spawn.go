@@ -251,6 +251,8 @@ type spawning struct {
 	envFile  map[string]string  // the variables of --env-file
 	expiries expiries           // before the update
 
+	concurrency int32 // the table's setting, if this deployment adds it to an existing processor
+
 	retargets bool              // the table has changed the modules of an app
 	table     *messages.Project // the nearest [tool.elasticcode] table in the commit to deploy, if known
 	selected  bool              // the table selected the code
