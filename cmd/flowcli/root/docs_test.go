@@ -59,7 +59,7 @@ func writeManual(root *cobra.Command) string {
 			}
 		}
 	}
-	b.WriteString("\n## pyfi commands\n\nflowcli also accepts these pyfi commands. [pyfi's command line](pyfi.md) has the full list.\n\n")
+	b.WriteString("\n## pyfi commands\n\nflowcli also accepts these pyfi commands. [pyfi's command line](pyfi.md) lists what differs.\n\n")
 	b.WriteString("- `--config`, `db init` and `db migrate` print that they are not needed, and exit with code 0.\n")
 	b.WriteString("- `web` and `api` print the addresses of the node's web UI and API.\n")
 	b.WriteString("- In a terminal, `agent start` starts a node, unless one is already running on this machine.\n")

@@ -35,7 +35,7 @@ awaiting, blocked, build_failed, building, deadlock, debounce, delayed, disk_ful
 ended, expected, follower, gate, host_gone, key_limit, key_paused, key_rate, leased, moving,
 no_cpu, no_leader, no_resource, no_slot, no_worker, ordered, paused, processor_deleted, quota,
 rate_limited, retry, running, shared_limit, snoozed,
-socket_paused, stalled, starting, stopped, suspended or turn.`,
+socket_paused, stalled, starting, stopped, suspended, turn or version.`,
 		Example: `flowcli explain call 0193a1b2-c3d4-7001-8f00-0123456789ab
 flowcli -o json explain call --id 0193a1b2-c3d4-7001-8f00-0123456789ab`,
 	}
