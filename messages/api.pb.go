@@ -19601,7 +19601,9 @@ type ListShardsResponse struct {
 	// The processor's sockets that the caller may read, sorted by name.
 	Sockets []*SocketShards `protobuf:"bytes,2,rep,name=sockets,proto3" json:"sockets,omitempty"`
 	// The classes of those sockets, sorted by name. Empty unless the processor has shards.
-	Classes       []*ClassShards `protobuf:"bytes,3,rep,name=classes,proto3" json:"classes,omitempty"`
+	Classes []*ClassShards `protobuf:"bytes,3,rep,name=classes,proto3" json:"classes,omitempty"`
+	// Those of the sockets whose mailbox keys have left home, sorted by name.
+	KeyedSockets  []*ClassShards `protobuf:"bytes,4,rep,name=keyed_sockets,json=keyedSockets,proto3" json:"keyed_sockets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -19653,6 +19655,13 @@ func (x *ListShardsResponse) GetSockets() []*SocketShards {
 func (x *ListShardsResponse) GetClasses() []*ClassShards {
 	if x != nil {
 		return x.Classes
+	}
+	return nil
+}
+
+func (x *ListShardsResponse) GetKeyedSockets() []*ClassShards {
+	if x != nil {
+		return x.KeyedSockets
 	}
 	return nil
 }
@@ -19775,7 +19784,7 @@ func (x *ShardInfo) GetBytes() int64 {
 	return 0
 }
 
-// Where the actors of a class are, and how far they have moved.
+// Where the actors of a class or the mailbox keys of a socket are, and how far they have moved.
 type ClassShards struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The class's name, without its processor.
@@ -19790,7 +19799,9 @@ type ClassShards struct {
 	// During a move, the time since any reachable shard last took a step, in milliseconds.
 	Idle int64 `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"`
 	// The partitions that lack disk space, so that actors wait to move there.
-	LowSpace      []uint32 `protobuf:"varint,6,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"`
+	LowSpace []uint32 `protobuf:"varint,6,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"`
+	// In `keyedSockets`, the socket's name. `class` and `actors` are then empty, and the other fields describe keys.
+	Socket        string `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -19867,6 +19878,13 @@ func (x *ClassShards) GetLowSpace() []uint32 {
 	return nil
 }
 
+func (x *ClassShards) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
 // Where a socket's calls go if its processor has shards.
 type SocketShards struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -19876,6 +19894,8 @@ type SocketShards struct {
 	WhyHome string `protobuf:"bytes,2,opt,name=why_home,json=whyHome,proto3" json:"why_home,omitempty"`
 	// The number of unfinished calls in the reachable shards other than home.
 	OpenElsewhere int64 `protobuf:"varint,3,opt,name=open_elsewhere,json=openElsewhere,proto3" json:"open_elsewhere,omitempty"`
+	// Whether the socket's keys start to spread when an update repeats the processor's number of shards.
+	AwaitsRepeat  bool `protobuf:"varint,4,opt,name=awaits_repeat,json=awaitsRepeat,proto3" json:"awaits_repeat,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -19929,6 +19949,13 @@ func (x *SocketShards) GetOpenElsewhere() int64 {
 		return x.OpenElsewhere
 	}
 	return 0
+}
+
+func (x *SocketShards) GetAwaitsRepeat() bool {
+	if x != nil {
+		return x.AwaitsRepeat
+	}
+	return false
 }
 
 // The current state of a node's slots, as reported by that node.
@@ -25007,11 +25034,12 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x11ListShardsRequest\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12'\n" +
 	"\x06object\x18\x02 \x01(\v2\x0f.flow.v1.ObjectR\x06object\x12\x16\n" +
-	"\x06fields\x18\x03 \x03(\tR\x06fields\"\xa1\x01\n" +
+	"\x06fields\x18\x03 \x03(\tR\x06fields\"\xdc\x01\n" +
 	"\x12ListShardsResponse\x12*\n" +
 	"\x06shards\x18\x01 \x03(\v2\x12.flow.v1.ShardInfoR\x06shards\x12/\n" +
 	"\asockets\x18\x02 \x03(\v2\x15.flow.v1.SocketShardsR\asockets\x12.\n" +
-	"\aclasses\x18\x03 \x03(\v2\x14.flow.v1.ClassShardsR\aclasses\"\x86\x02\n" +
+	"\aclasses\x18\x03 \x03(\v2\x14.flow.v1.ClassShardsR\aclasses\x129\n" +
+	"\rkeyed_sockets\x18\x04 \x03(\v2\x14.flow.v1.ClassShardsR\fkeyedSockets\"\x86\x02\n" +
 	"\tShardInfo\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
@@ -25022,7 +25050,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"open_calls\x18\a \x01(\x03R\topenCalls\x12\x1c\n" +
 	"\tcompleted\x18\b \x01(\x03R\tcompleted\x12\x14\n" +
-	"\x05bytes\x18\t \x01(\x03R\x05bytes\"\xaa\x01\n" +
+	"\x05bytes\x18\t \x01(\x03R\x05bytes\"\xc2\x01\n" +
 	"\vClassShards\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x16\n" +
 	"\x06actors\x18\x02 \x03(\x03R\x06actors\x12\x1f\n" +
@@ -25030,11 +25058,13 @@ const file_messages_api_proto_rawDesc = "" +
 	"movingFrom\x12\x1b\n" +
 	"\theld_back\x18\x04 \x03(\tR\bheldBack\x12\x12\n" +
 	"\x04idle\x18\x05 \x01(\x03R\x04idle\x12\x1b\n" +
-	"\tlow_space\x18\x06 \x03(\rR\blowSpace\"h\n" +
+	"\tlow_space\x18\x06 \x03(\rR\blowSpace\x12\x16\n" +
+	"\x06socket\x18\a \x01(\tR\x06socket\"\x8d\x01\n" +
 	"\fSocketShards\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x19\n" +
 	"\bwhy_home\x18\x02 \x01(\tR\awhyHome\x12%\n" +
-	"\x0eopen_elsewhere\x18\x03 \x01(\x03R\ropenElsewhere\"\xe5\x01\n" +
+	"\x0eopen_elsewhere\x18\x03 \x01(\x03R\ropenElsewhere\x12#\n" +
+	"\rawaits_repeat\x18\x04 \x01(\bR\fawaitsRepeat\"\xe5\x01\n" +
 	"\tNodeSlots\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04cpus\x18\x02 \x01(\x05R\x04cpus\x12'\n" +
@@ -25982,294 +26012,295 @@ var file_messages_api_proto_depIdxs = []int32{
 	232, // 184: flow.v1.ListShardsResponse.shards:type_name -> flow.v1.ShardInfo
 	234, // 185: flow.v1.ListShardsResponse.sockets:type_name -> flow.v1.SocketShards
 	233, // 186: flow.v1.ListShardsResponse.classes:type_name -> flow.v1.ClassShards
-	177, // 187: flow.v1.ShardInfo.load:type_name -> flow.v1.GroupLoad
-	236, // 188: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	297, // 189: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	237, // 190: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	242, // 191: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	256, // 192: flow.v1.History.rates:type_name -> flow.v1.Rates
-	245, // 193: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	86,  // 194: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	318, // 195: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	245, // 196: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	298, // 197: flow.v1.ComposeRequest.uploads:type_name -> flow.v1.ComposeRequest.UploadsEntry
-	248, // 198: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	86,  // 199: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	318, // 200: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	249, // 201: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	254, // 202: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	255, // 203: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	299, // 204: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	259, // 205: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	262, // 206: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	329, // 207: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	266, // 208: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	330, // 209: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	331, // 210: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	332, // 211: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	280, // 212: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	282, // 213: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	322, // 214: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	285, // 215: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	285, // 216: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	285, // 217: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	87,  // 218: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	87,  // 219: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	89,  // 220: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	91,  // 221: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	95,  // 222: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	99,  // 223: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	102, // 224: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	106, // 225: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	107, // 226: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	109, // 227: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	136, // 228: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	139, // 229: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	142, // 230: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	110, // 231: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	111, // 232: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	114, // 233: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	115, // 234: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
-	123, // 235: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	257, // 236: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	126, // 237: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	127, // 238: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	128, // 239: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	131, // 240: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	134, // 241: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	116, // 242: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	117, // 243: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	178, // 244: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	180, // 245: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	182, // 246: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	186, // 247: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 248: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 249: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	144, // 250: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	145, // 251: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	146, // 252: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	147, // 253: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	150, // 254: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	147, // 255: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	153, // 256: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	154, // 257: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	157, // 258: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	159, // 259: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	160, // 260: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	161, // 261: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	162, // 262: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	165, // 263: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	170, // 264: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	228, // 265: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	230, // 266: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
-	238, // 267: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	240, // 268: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	260, // 269: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	263, // 270: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	264, // 271: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	277, // 272: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	267, // 273: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	271, // 274: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	273, // 275: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	275, // 276: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	269, // 277: flow.v1.Objects.PrepareUpload:input_type -> flow.v1.PrepareUploadRequest
-	279, // 278: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	283, // 279: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	189, // 280: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	198, // 281: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	191, // 282: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	195, // 283: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	199, // 284: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	200, // 285: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	201, // 286: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	202, // 287: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	203, // 288: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	205, // 289: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	207, // 290: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	209, // 291: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	211, // 292: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	212, // 293: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	214, // 294: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	224, // 295: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	226, // 296: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	220, // 297: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	222, // 298: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	216, // 299: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 300: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 301: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 302: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 303: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 304: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 305: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	22,  // 306: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
-	12,  // 307: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 308: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	87,  // 309: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 310: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 311: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 312: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	50,  // 313: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	53,  // 314: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	41,  // 315: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
-	47,  // 316: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
-	48,  // 317: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
-	54,  // 318: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	58,  // 319: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	59,  // 320: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	61,  // 321: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	87,  // 322: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
-	62,  // 323: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	63,  // 324: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	66,  // 325: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	67,  // 326: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
-	69,  // 327: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	72,  // 328: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	73,  // 329: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	74,  // 330: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	76,  // 331: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	79,  // 332: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	81,  // 333: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	84,  // 334: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	30,  // 335: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	30,  // 336: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	36,  // 337: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	25,  // 338: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	250, // 339: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	252, // 340: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	243, // 341: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	246, // 342: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	246, // 343: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	122, // 344: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	88,  // 345: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	90,  // 346: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	93,  // 347: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	97,  // 348: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	100, // 349: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	103, // 350: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	122, // 351: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	108, // 352: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	122, // 353: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	138, // 354: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	141, // 355: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	143, // 356: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	122, // 357: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	112, // 358: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	120, // 359: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	122, // 360: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
-	124, // 361: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	258, // 362: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	125, // 363: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	125, // 364: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	129, // 365: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	132, // 366: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	135, // 367: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	119, // 368: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	118, // 369: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	179, // 370: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	181, // 371: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	183, // 372: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	187, // 373: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 374: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 375: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	148, // 376: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	148, // 377: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	148, // 378: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	148, // 379: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	151, // 380: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	148, // 381: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	148, // 382: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	155, // 383: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	158, // 384: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	164, // 385: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 386: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 387: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	163, // 388: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	166, // 389: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	171, // 390: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	229, // 391: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	231, // 392: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
-	239, // 393: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	241, // 394: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	261, // 395: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	148, // 396: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	265, // 397: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	278, // 398: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	268, // 399: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	272, // 400: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	274, // 401: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	276, // 402: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	270, // 403: flow.v1.Objects.PrepareUpload:output_type -> flow.v1.PrepareUploadResponse
-	164, // 404: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	284, // 405: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	190, // 406: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	148, // 407: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	192, // 408: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	197, // 409: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	148, // 410: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	148, // 411: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	148, // 412: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	206, // 413: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	204, // 414: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	206, // 415: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	208, // 416: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	210, // 417: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	206, // 418: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	213, // 419: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	215, // 420: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	225, // 421: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	227, // 422: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	221, // 423: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	223, // 424: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	217, // 425: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	88,  // 426: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	122, // 427: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	122, // 428: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	122, // 429: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	88,  // 430: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 431: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	23,  // 432: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
-	13,  // 433: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 434: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 435: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 436: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 437: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 438: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	51,  // 439: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	52,  // 440: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	42,  // 441: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
-	45,  // 442: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
-	49,  // 443: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
-	55,  // 444: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	55,  // 445: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	60,  // 446: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	70,  // 447: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	122, // 448: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
-	333, // 449: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	64,  // 450: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	70,  // 451: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	68,  // 452: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
-	70,  // 453: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	78,  // 454: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	78,  // 455: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	75,  // 456: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	77,  // 457: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	80,  // 458: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	82,  // 459: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	85,  // 460: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	31,  // 461: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	31,  // 462: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	37,  // 463: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	26,  // 464: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	251, // 465: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	253, // 466: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	244, // 467: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	247, // 468: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	247, // 469: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	344, // [344:470] is the sub-list for method output_type
-	218, // [218:344] is the sub-list for method input_type
-	218, // [218:218] is the sub-list for extension type_name
-	218, // [218:218] is the sub-list for extension extendee
-	0,   // [0:218] is the sub-list for field type_name
+	233, // 187: flow.v1.ListShardsResponse.keyed_sockets:type_name -> flow.v1.ClassShards
+	177, // 188: flow.v1.ShardInfo.load:type_name -> flow.v1.GroupLoad
+	236, // 189: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	297, // 190: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	237, // 191: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	242, // 192: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	256, // 193: flow.v1.History.rates:type_name -> flow.v1.Rates
+	245, // 194: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	86,  // 195: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	318, // 196: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	245, // 197: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	298, // 198: flow.v1.ComposeRequest.uploads:type_name -> flow.v1.ComposeRequest.UploadsEntry
+	248, // 199: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	86,  // 200: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	318, // 201: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	249, // 202: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	254, // 203: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	255, // 204: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	299, // 205: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	259, // 206: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	262, // 207: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	329, // 208: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	266, // 209: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	330, // 210: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	331, // 211: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	332, // 212: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	280, // 213: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	282, // 214: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	322, // 215: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	285, // 216: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	285, // 217: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	285, // 218: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	87,  // 219: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	87,  // 220: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	89,  // 221: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	91,  // 222: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	95,  // 223: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	99,  // 224: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	102, // 225: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	106, // 226: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	107, // 227: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	109, // 228: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	136, // 229: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	139, // 230: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	142, // 231: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	110, // 232: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	111, // 233: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	114, // 234: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	115, // 235: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
+	123, // 236: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	257, // 237: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	126, // 238: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	127, // 239: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	128, // 240: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	131, // 241: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	134, // 242: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	116, // 243: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	117, // 244: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	178, // 245: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	180, // 246: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	182, // 247: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	186, // 248: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 249: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 250: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	144, // 251: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	145, // 252: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	146, // 253: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	147, // 254: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	150, // 255: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	147, // 256: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	153, // 257: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	154, // 258: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	157, // 259: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	159, // 260: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	160, // 261: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	161, // 262: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	162, // 263: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	165, // 264: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	170, // 265: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	228, // 266: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	230, // 267: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
+	238, // 268: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	240, // 269: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	260, // 270: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	263, // 271: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	264, // 272: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	277, // 273: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	267, // 274: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	271, // 275: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	273, // 276: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	275, // 277: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	269, // 278: flow.v1.Objects.PrepareUpload:input_type -> flow.v1.PrepareUploadRequest
+	279, // 279: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	283, // 280: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	189, // 281: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	198, // 282: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	191, // 283: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	195, // 284: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	199, // 285: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	200, // 286: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	201, // 287: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	202, // 288: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	203, // 289: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	205, // 290: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	207, // 291: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	209, // 292: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	211, // 293: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	212, // 294: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	214, // 295: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	224, // 296: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	226, // 297: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	220, // 298: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	222, // 299: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	216, // 300: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 301: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 302: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 303: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 304: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 305: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 306: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	22,  // 307: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
+	12,  // 308: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 309: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	87,  // 310: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 311: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 312: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 313: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	50,  // 314: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	53,  // 315: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	41,  // 316: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
+	47,  // 317: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
+	48,  // 318: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
+	54,  // 319: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	58,  // 320: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	59,  // 321: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	61,  // 322: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	87,  // 323: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
+	62,  // 324: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	63,  // 325: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	66,  // 326: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	67,  // 327: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
+	69,  // 328: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	72,  // 329: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	73,  // 330: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	74,  // 331: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	76,  // 332: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	79,  // 333: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	81,  // 334: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	84,  // 335: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	30,  // 336: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	30,  // 337: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	36,  // 338: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	25,  // 339: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	250, // 340: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	252, // 341: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	243, // 342: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	246, // 343: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	246, // 344: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	122, // 345: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	88,  // 346: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	90,  // 347: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	93,  // 348: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	97,  // 349: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	100, // 350: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	103, // 351: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	122, // 352: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	108, // 353: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	122, // 354: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	138, // 355: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	141, // 356: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	143, // 357: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	122, // 358: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	112, // 359: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	120, // 360: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	122, // 361: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
+	124, // 362: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	258, // 363: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	125, // 364: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	125, // 365: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	129, // 366: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	132, // 367: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	135, // 368: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	119, // 369: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	118, // 370: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	179, // 371: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	181, // 372: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	183, // 373: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	187, // 374: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 375: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 376: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	148, // 377: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	148, // 378: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	148, // 379: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	148, // 380: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	151, // 381: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	148, // 382: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	148, // 383: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	155, // 384: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	158, // 385: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	164, // 386: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	164, // 387: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	164, // 388: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	163, // 389: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	166, // 390: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	171, // 391: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	229, // 392: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	231, // 393: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
+	239, // 394: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	241, // 395: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	261, // 396: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	148, // 397: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	265, // 398: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	278, // 399: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	268, // 400: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	272, // 401: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	274, // 402: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	276, // 403: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	270, // 404: flow.v1.Objects.PrepareUpload:output_type -> flow.v1.PrepareUploadResponse
+	164, // 405: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	284, // 406: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	190, // 407: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	148, // 408: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	192, // 409: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	197, // 410: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	148, // 411: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	148, // 412: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	148, // 413: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	206, // 414: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	204, // 415: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	206, // 416: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	208, // 417: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	210, // 418: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	206, // 419: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	213, // 420: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	215, // 421: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	225, // 422: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	227, // 423: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	221, // 424: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	223, // 425: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	217, // 426: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	88,  // 427: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	122, // 428: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	122, // 429: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	122, // 430: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	88,  // 431: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 432: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	23,  // 433: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
+	13,  // 434: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 435: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 436: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 437: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 438: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 439: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	51,  // 440: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	52,  // 441: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	42,  // 442: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
+	45,  // 443: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
+	49,  // 444: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
+	55,  // 445: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	55,  // 446: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	60,  // 447: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	70,  // 448: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	122, // 449: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
+	333, // 450: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	64,  // 451: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	70,  // 452: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	68,  // 453: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
+	70,  // 454: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	78,  // 455: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	78,  // 456: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	75,  // 457: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	77,  // 458: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	80,  // 459: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	82,  // 460: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	85,  // 461: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	31,  // 462: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	31,  // 463: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	37,  // 464: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	26,  // 465: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	251, // 466: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	253, // 467: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	244, // 468: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	247, // 469: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	247, // 470: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	345, // [345:471] is the sub-list for method output_type
+	219, // [219:345] is the sub-list for method input_type
+	219, // [219:219] is the sub-list for extension type_name
+	219, // [219:219] is the sub-list for extension extendee
+	0,   // [0:219] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }

@@ -740,7 +740,7 @@ const (
 	ErrorCode_ERROR_CODE_UNSPECIFIED ErrorCode = 0
 	// The request uses a method or a field that needs a higher feature level.
 	ErrorCode_UPGRADE_REQUIRED ErrorCode = 1
-	// The actors of the class are in several shards, so the client must send the calls one by one.
+	// The actors of the class, or the mailbox keys of the socket, are in several shards, so the client must send the calls one by one.
 	ErrorCode_SPREAD_CLASS ErrorCode = 2
 	// The workflow is not waiting for any event.
 	ErrorCode_NO_EVENT_AWAITED ErrorCode = 3
@@ -8642,6 +8642,7 @@ type ConfigureSocket struct {
 	Route          *Route                 `protobuf:"bytes,910,opt,name=route,proto3" json:"route,omitempty"`                                         // unset if the processor has no shards
 	LatestKey      int64                  `protobuf:"varint,911,opt,name=latest_key,json=latestKey,proto3" json:"latest_key,omitempty"`               // the partition sets it to its newest key's time when the route changes, in milliseconds
 	Webhook        bool                   `protobuf:"varint,947,opt,name=webhook,proto3" json:"webhook,omitempty"`                                    // its function is a webhook; from Level080 on
+	GateAtHome     bool                   `protobuf:"varint,948,opt,name=gate_at_home,json=gateAtHome,proto3" json:"gate_at_home,omitempty"`          // away from home: it has a gate, and its route has a key
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -8956,11 +8957,21 @@ func (x *ConfigureSocket) GetWebhook() bool {
 	return false
 }
 
+func (x *ConfigureSocket) GetGateAtHome() bool {
+	if x != nil {
+		return x.GateAtHome
+	}
+	return false
+}
+
 // Route says which shards own the new calls of a socket. See package internal/state/shard.
 type Route struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Partitions    []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"` // the processor's shards, starting with its home
-	Widths        []uint32               `protobuf:"varint,2,rep,packed,name=widths,proto3" json:"widths,omitempty"`         // how many of them have been owners, oldest first; the last number is current
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Partitions []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"` // the processor's shards, starting with its home
+	Widths     []uint32               `protobuf:"varint,2,rep,packed,name=widths,proto3" json:"widths,omitempty"`         // how many of them have been owners, oldest first; the last number is current
+	// The remaining fields exist from Level080 on. A socket has them once its mailbox keys have left home.
+	Key           *KeyRules `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                            // what selects a call's owner: only per, position, default_key, and cache as 1 or 0
+	KeySince      uint32    `protobuf:"varint,4,opt,name=key_since,json=keySince,proto3" json:"key_since,omitempty"` // the number of widths under which something else selected it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9007,6 +9018,20 @@ func (x *Route) GetWidths() []uint32 {
 		return x.Widths
 	}
 	return nil
+}
+
+func (x *Route) GetKey() *KeyRules {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *Route) GetKeySince() uint32 {
+	if x != nil {
+		return x.KeySince
+	}
+	return 0
 }
 
 // ConfigureClass gives a partition the route of a class, which it then uses for the calls that it sends. The
@@ -9113,17 +9138,21 @@ func (x *ConfigureClass) GetLowSpace() bool {
 
 // MoveActors is one step of a former owner. Only the IDs and versions of busy and released actors are set.
 type MoveActors struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
-	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
-	From          uint32                 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`            // the sender's partition
-	Actors        []*MovedActor          `protobuf:"bytes,4,rep,name=actors,proto3" json:"actors,omitempty"`         // the sender still has frozen copies of these
-	Busy          []*MovedActor          `protobuf:"bytes,5,rep,name=busy,proto3" json:"busy,omitempty"`             // these follow when their calls have ended
-	Released      []*MovedActor          `protobuf:"bytes,6,rep,name=released,proto3" json:"released,omitempty"`     // the sender has no copy of these
-	Finished      uint32                 `protobuf:"varint,7,opt,name=finished,proto3" json:"finished,omitempty"`    // the version of the route for which it has sent or reported all actors
-	Deadlocked    [][]byte               `protobuf:"bytes,8,rep,name=deadlocked,proto3" json:"deadlocked,omitempty"` // held calls for which their actors' running calls are waiting
-	Removals      uint32                 `protobuf:"varint,9,opt,name=removals,proto3" json:"removals,omitempty"`    // as in the sender's ClassMove
-	Releases      uint64                 `protobuf:"varint,10,opt,name=releases,proto3" json:"releases,omitempty"`   // the sender's ClassMove.released_to for the receiver; 0: unchanged
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Processor  string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class      string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
+	From       uint32                 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`            // the sender's partition
+	Actors     []*MovedActor          `protobuf:"bytes,4,rep,name=actors,proto3" json:"actors,omitempty"`         // the sender still has frozen copies of these
+	Busy       []*MovedActor          `protobuf:"bytes,5,rep,name=busy,proto3" json:"busy,omitempty"`             // these follow when their calls have ended
+	Released   []*MovedActor          `protobuf:"bytes,6,rep,name=released,proto3" json:"released,omitempty"`     // the sender has no copy of these
+	Finished   uint32                 `protobuf:"varint,7,opt,name=finished,proto3" json:"finished,omitempty"`    // the version of the route for which it has sent or reported all actors
+	Deadlocked [][]byte               `protobuf:"bytes,8,rep,name=deadlocked,proto3" json:"deadlocked,omitempty"` // held calls for which their actors' running calls are waiting
+	Removals   uint32                 `protobuf:"varint,9,opt,name=removals,proto3" json:"removals,omitempty"`    // as in the sender's ClassMove
+	Releases   uint64                 `protobuf:"varint,10,opt,name=releases,proto3" json:"releases,omitempty"`   // the sender's ClassMove.released_to for the receiver; 0: unchanged
+	// The remaining fields are for mailbox keys.
+	Invited       []*MovedActor  `protobuf:"bytes,11,rep,name=invited,proto3" json:"invited,omitempty"`   // the receiver must relay the calls of these busy keys to the sender
+	Recalled      []*MovedActor  `protobuf:"bytes,12,rep,name=recalled,proto3" json:"recalled,omitempty"` // it must stop that, and confirm it with a WantActor
+	Freed         []*FreedPermit `protobuf:"bytes,13,rep,name=freed,proto3" json:"freed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9228,6 +9257,27 @@ func (x *MoveActors) GetReleases() uint64 {
 	return 0
 }
 
+func (x *MoveActors) GetInvited() []*MovedActor {
+	if x != nil {
+		return x.Invited
+	}
+	return nil
+}
+
+func (x *MoveActors) GetRecalled() []*MovedActor {
+	if x != nil {
+		return x.Recalled
+	}
+	return nil
+}
+
+func (x *MoveActors) GetFreed() []*FreedPermit {
+	if x != nil {
+		return x.Freed
+	}
+	return nil
+}
+
 // MovedActor is an actor on its way to another shard.
 type MovedActor struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9238,6 +9288,7 @@ type MovedActor struct {
 	Paused        bool                   `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
 	Continues     bool                   `protobuf:"varint,6,opt,name=continues,proto3" json:"continues,omitempty"` // data has only more entries of its maps
 	Feed          *MovedFeed             `protobuf:"bytes,7,opt,name=feed,proto3" json:"feed,omitempty"`            // from Level080 on, the first piece always has one, which may be empty
+	Key           *MovedKey              `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`              // for a mailbox key that has a state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9321,6 +9372,204 @@ func (x *MovedActor) GetFeed() *MovedFeed {
 	return nil
 }
 
+func (x *MovedActor) GetKey() *MovedKey {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+// MovedKey is the state of a mailbox key that moves to another shard.
+type MovedKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Paused        bool                   `protobuf:"varint,1,opt,name=paused,proto3" json:"paused,omitempty"` // this and the next two are its overrides
+	Concurrency   *int32                 `protobuf:"varint,2,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
+	Rate          *string                `protobuf:"bytes,3,opt,name=rate,proto3,oneof" json:"rate,omitempty"`
+	Pace          []byte                 `protobuf:"bytes,4,opt,name=pace,proto3" json:"pace,omitempty"`       // how far its rate limit is used up
+	Running       []*LeftCalls           `protobuf:"bytes,5,rep,name=running,proto3" json:"running,omitempty"` // only in a release
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MovedKey) Reset() {
+	*x = MovedKey{}
+	mi := &file_messages_commands_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MovedKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MovedKey) ProtoMessage() {}
+
+func (x *MovedKey) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MovedKey.ProtoReflect.Descriptor instead.
+func (*MovedKey) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *MovedKey) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *MovedKey) GetConcurrency() int32 {
+	if x != nil && x.Concurrency != nil {
+		return *x.Concurrency
+	}
+	return 0
+}
+
+func (x *MovedKey) GetRate() string {
+	if x != nil && x.Rate != nil {
+		return *x.Rate
+	}
+	return ""
+}
+
+func (x *MovedKey) GetPace() []byte {
+	if x != nil {
+		return x.Pace
+	}
+	return nil
+}
+
+func (x *MovedKey) GetRunning() []*LeftCalls {
+	if x != nil {
+		return x.Running
+	}
+	return nil
+}
+
+// LeftCalls are the calls that still run at one former owner of a mailbox key.
+type LeftCalls struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Left          uint32                 `protobuf:"varint,1,opt,name=left,proto3" json:"left,omitempty"` // the version of the route under which the key left them
+	Calls         uint64                 `protobuf:"varint,2,opt,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeftCalls) Reset() {
+	*x = LeftCalls{}
+	mi := &file_messages_commands_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeftCalls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeftCalls) ProtoMessage() {}
+
+func (x *LeftCalls) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeftCalls.ProtoReflect.Descriptor instead.
+func (*LeftCalls) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *LeftCalls) GetLeft() uint32 {
+	if x != nil {
+		return x.Left
+	}
+	return 0
+}
+
+func (x *LeftCalls) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+// FreedPermit follows a mailbox key after one of its calls has ended at a former owner.
+type FreedPermit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Left          uint32                 `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`       // the version of the route under which the key left that call
+	Version       uint32                 `protobuf:"varint,3,opt,name=version,proto3" json:"version,omitempty"` // as in MovedActor
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FreedPermit) Reset() {
+	*x = FreedPermit{}
+	mi := &file_messages_commands_proto_msgTypes[82]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FreedPermit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FreedPermit) ProtoMessage() {}
+
+func (x *FreedPermit) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[82]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FreedPermit.ProtoReflect.Descriptor instead.
+func (*FreedPermit) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+}
+
+func (x *FreedPermit) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *FreedPermit) GetLeft() uint32 {
+	if x != nil {
+		return x.Left
+	}
+	return 0
+}
+
+func (x *FreedPermit) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 // MovedFeed is some of the notifications of a moving actor.
 type MovedFeed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9334,7 +9583,7 @@ type MovedFeed struct {
 
 func (x *MovedFeed) Reset() {
 	*x = MovedFeed{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9346,7 +9595,7 @@ func (x *MovedFeed) String() string {
 func (*MovedFeed) ProtoMessage() {}
 
 func (x *MovedFeed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9359,7 +9608,7 @@ func (x *MovedFeed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedFeed.ProtoReflect.Descriptor instead.
 func (*MovedFeed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *MovedFeed) GetStay() *Stay {
@@ -9401,7 +9650,7 @@ type Stay struct {
 
 func (x *Stay) Reset() {
 	*x = Stay{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9413,7 +9662,7 @@ func (x *Stay) String() string {
 func (*Stay) ProtoMessage() {}
 
 func (x *Stay) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9426,7 +9675,7 @@ func (x *Stay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stay.ProtoReflect.Descriptor instead.
 func (*Stay) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Stay) GetPartition() uint32 {
@@ -9455,7 +9704,7 @@ type SetLowSpace struct {
 
 func (x *SetLowSpace) Reset() {
 	*x = SetLowSpace{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9467,7 +9716,7 @@ func (x *SetLowSpace) String() string {
 func (*SetLowSpace) ProtoMessage() {}
 
 func (x *SetLowSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9480,7 +9729,7 @@ func (x *SetLowSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLowSpace.ProtoReflect.Descriptor instead.
 func (*SetLowSpace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SetLowSpace) GetPartition() uint32 {
@@ -9509,7 +9758,7 @@ type FindCycle struct {
 
 func (x *FindCycle) Reset() {
 	*x = FindCycle{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9521,7 +9770,7 @@ func (x *FindCycle) String() string {
 func (*FindCycle) ProtoMessage() {}
 
 func (x *FindCycle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9534,7 +9783,7 @@ func (x *FindCycle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCycle.ProtoReflect.Descriptor instead.
 func (*FindCycle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *FindCycle) GetPath() []*Waiter {
@@ -9570,7 +9819,7 @@ type Waiter struct {
 
 func (x *Waiter) Reset() {
 	*x = Waiter{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9582,7 +9831,7 @@ func (x *Waiter) String() string {
 func (*Waiter) ProtoMessage() {}
 
 func (x *Waiter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9595,7 +9844,7 @@ func (x *Waiter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Waiter.ProtoReflect.Descriptor instead.
 func (*Waiter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Waiter) GetCall() []byte {
@@ -9628,16 +9877,17 @@ type WantActor struct {
 	Version   uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"` // as in MovedActor
 	ActorId   string                 `protobuf:"bytes,5,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
 	// The remaining fields are set if another call may be waiting for the held one.
-	Waiter        []byte   `protobuf:"bytes,6,opt,name=waiter,proto3" json:"waiter,omitempty"`   // the held call
-	Blocked       []byte   `protobuf:"bytes,7,opt,name=blocked,proto3" json:"blocked,omitempty"` // its parent, if the call blocks it
-	Holds         []string `protobuf:"bytes,8,rep,name=holds,proto3" json:"holds,omitempty"`     // as in Step
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Waiter         []byte   `protobuf:"bytes,6,opt,name=waiter,proto3" json:"waiter,omitempty"`                                        // the held call
+	Blocked        []byte   `protobuf:"bytes,7,opt,name=blocked,proto3" json:"blocked,omitempty"`                                      // its parent, if the call blocks it
+	Holds          []string `protobuf:"bytes,8,rep,name=holds,proto3" json:"holds,omitempty"`                                          // as in Step
+	ConfirmsRecall bool     `protobuf:"varint,9,opt,name=confirms_recall,json=confirmsRecall,proto3" json:"confirms_recall,omitempty"` // no relayed call of the key follows; the fields of a waiter are unset
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WantActor) Reset() {
 	*x = WantActor{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9649,7 +9899,7 @@ func (x *WantActor) String() string {
 func (*WantActor) ProtoMessage() {}
 
 func (x *WantActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9662,7 +9912,7 @@ func (x *WantActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantActor.ProtoReflect.Descriptor instead.
 func (*WantActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *WantActor) GetProcessor() string {
@@ -9721,6 +9971,13 @@ func (x *WantActor) GetHolds() []string {
 	return nil
 }
 
+func (x *WantActor) GetConfirmsRecall() bool {
+	if x != nil {
+		return x.ConfirmsRecall
+	}
+	return false
+}
+
 // FinishMove tells the model that a former owner has sent or reported all actors that a route takes from it.
 type FinishMove struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9734,7 +9991,7 @@ type FinishMove struct {
 
 func (x *FinishMove) Reset() {
 	*x = FinishMove{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9746,7 +10003,7 @@ func (x *FinishMove) String() string {
 func (*FinishMove) ProtoMessage() {}
 
 func (x *FinishMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9759,7 +10016,7 @@ func (x *FinishMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishMove.ProtoReflect.Descriptor instead.
 func (*FinishMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *FinishMove) GetProcessor() string {
@@ -9809,7 +10066,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9821,7 +10078,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9834,7 +10091,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Schedule) GetCron() string {
@@ -9931,7 +10188,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9943,7 +10200,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9956,7 +10213,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -10076,7 +10333,7 @@ type TickPeriod struct {
 
 func (x *TickPeriod) Reset() {
 	*x = TickPeriod{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10088,7 +10345,7 @@ func (x *TickPeriod) String() string {
 func (*TickPeriod) ProtoMessage() {}
 
 func (x *TickPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10101,7 +10358,7 @@ func (x *TickPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickPeriod.ProtoReflect.Descriptor instead.
 func (*TickPeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TickPeriod) GetFirst() int64 {
@@ -10131,7 +10388,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10143,7 +10400,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10156,7 +10413,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -10199,7 +10456,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10211,7 +10468,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10224,7 +10481,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -10318,7 +10575,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10330,7 +10587,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10343,7 +10600,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -10492,7 +10749,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10504,7 +10761,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10517,7 +10774,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -10568,7 +10825,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10580,7 +10837,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10593,7 +10850,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -10700,7 +10957,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10712,7 +10969,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10725,7 +10982,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -10766,7 +11023,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10778,7 +11035,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10791,7 +11048,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -10865,7 +11122,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10877,7 +11134,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10890,7 +11147,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -10950,7 +11207,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10962,7 +11219,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10975,7 +11232,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -11033,7 +11290,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11045,7 +11302,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11058,7 +11315,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -11104,7 +11361,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11116,7 +11373,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11129,7 +11386,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -11185,7 +11442,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11197,7 +11454,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11210,7 +11467,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -11294,7 +11551,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11306,7 +11563,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11319,7 +11576,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -11397,7 +11654,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11409,7 +11666,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11422,7 +11679,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -11451,7 +11708,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11463,7 +11720,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11476,7 +11733,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -11509,7 +11766,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11521,7 +11778,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11534,7 +11791,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -11596,7 +11853,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11608,7 +11865,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11621,7 +11878,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -11650,7 +11907,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11662,7 +11919,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11675,7 +11932,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Ingest) GetSource() string {
@@ -11752,7 +12009,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11764,7 +12021,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11777,7 +12034,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -11853,7 +12110,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11865,7 +12122,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11878,7 +12135,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -11898,7 +12155,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11910,7 +12167,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11923,7 +12180,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -11942,7 +12199,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11954,7 +12211,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11967,7 +12224,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -11993,7 +12250,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12005,7 +12262,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12018,7 +12275,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -12067,7 +12324,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12079,7 +12336,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12092,7 +12349,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -12120,7 +12377,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12132,7 +12389,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12145,7 +12402,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -12182,7 +12439,7 @@ type KeyRules struct {
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12194,7 +12451,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12207,7 +12464,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -12296,7 +12553,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12308,7 +12565,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12321,7 +12578,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -12385,7 +12642,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12397,7 +12654,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12410,7 +12667,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -12490,7 +12747,7 @@ type RewriteActors struct {
 
 func (x *RewriteActors) Reset() {
 	*x = RewriteActors{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12502,7 +12759,7 @@ func (x *RewriteActors) String() string {
 func (*RewriteActors) ProtoMessage() {}
 
 func (x *RewriteActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12515,7 +12772,7 @@ func (x *RewriteActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActors.ProtoReflect.Descriptor instead.
 func (*RewriteActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *RewriteActors) GetProcessor() string {
@@ -12562,7 +12819,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12574,7 +12831,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12587,7 +12844,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -12653,7 +12910,7 @@ type IndexLoader struct {
 
 func (x *IndexLoader) Reset() {
 	*x = IndexLoader{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12665,7 +12922,7 @@ func (x *IndexLoader) String() string {
 func (*IndexLoader) ProtoMessage() {}
 
 func (x *IndexLoader) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12678,7 +12935,7 @@ func (x *IndexLoader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
 func (*IndexLoader) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *IndexLoader) GetCommit() string {
@@ -12728,7 +12985,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12740,7 +12997,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12753,7 +13010,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -12781,7 +13038,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12793,7 +13050,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12806,7 +13063,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -12850,7 +13107,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12862,7 +13119,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12875,7 +13132,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -12952,7 +13209,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12964,7 +13221,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12977,7 +13234,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -13011,7 +13268,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13023,7 +13280,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13036,7 +13293,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -13107,7 +13364,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13119,7 +13376,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13132,7 +13389,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -13162,7 +13419,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13174,7 +13431,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13187,7 +13444,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -13250,7 +13507,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13262,7 +13519,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13275,7 +13532,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Changes) GetBase() string {
@@ -13479,7 +13736,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13491,7 +13748,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13504,7 +13761,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -13538,7 +13795,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13550,7 +13807,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13563,7 +13820,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -13587,7 +13844,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13599,7 +13856,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13612,7 +13869,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -13726,7 +13983,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13738,7 +13995,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13751,7 +14008,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -13969,20 +14226,21 @@ func (x *Request) GetMatch() string {
 type SendCall struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Call          *Enqueue               `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                        // the socket's name
-	Step          *Step                  `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`                        // unset for the call of a plain method
-	Code          *Code                  `protobuf:"bytes,910,opt,name=code,proto3" json:"code,omitempty"`                      // of step.commit, if the sender is another shard of the processor
-	RelayOf       []byte                 `protobuf:"bytes,911,opt,name=relay_of,json=relayOf,proto3" json:"relay_of,omitempty"` // as in Call
-	Hops          uint32                 `protobuf:"varint,912,opt,name=hops,proto3" json:"hops,omitempty"`                     // with relay_of: as in Call
-	Accepted      int64                  `protobuf:"varint,913,opt,name=accepted,proto3" json:"accepted,omitempty"`             // with relay_of: when the first call was accepted, in microseconds
-	Repetition    *Repetition            `protobuf:"bytes,930,opt,name=repetition,proto3" json:"repetition,omitempty"`          // with relay_of: set if the call is a rerun
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                       // the socket's name
+	Step          *Step                  `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`                                       // unset for the call of a plain method
+	Code          *Code                  `protobuf:"bytes,910,opt,name=code,proto3" json:"code,omitempty"`                                     // of step.commit, if the sender is another shard of the processor
+	RelayOf       []byte                 `protobuf:"bytes,911,opt,name=relay_of,json=relayOf,proto3" json:"relay_of,omitempty"`                // as in Call
+	Hops          uint32                 `protobuf:"varint,912,opt,name=hops,proto3" json:"hops,omitempty"`                                    // with relay_of: as in Call
+	Accepted      int64                  `protobuf:"varint,913,opt,name=accepted,proto3" json:"accepted,omitempty"`                            // with relay_of: when the first call was accepted, in microseconds
+	Repetition    *Repetition            `protobuf:"bytes,930,opt,name=repetition,proto3" json:"repetition,omitempty"`                         // with relay_of: set if the call is a rerun
+	MailboxKey    *string                `protobuf:"bytes,931,opt,name=mailbox_key,json=mailboxKey,proto3,oneof" json:"mailbox_key,omitempty"` // with relay_of: the key that the first call got, unless it is a method
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13994,7 +14252,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14007,7 +14265,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -14066,6 +14324,13 @@ func (x *SendCall) GetRepetition() *Repetition {
 	return nil
 }
 
+func (x *SendCall) GetMailboxKey() string {
+	if x != nil && x.MailboxKey != nil {
+		return *x.MailboxKey
+	}
+	return ""
+}
+
 // AppendItems commits items and a checkpoint of a running attempt, which keeps its lease. The reply is
 // Completed, with stale set if the lease has ended. While an ITEM plug's target is full, the command
 // is rejected with EXHAUSTED and must be sent again.
@@ -14084,7 +14349,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14096,7 +14361,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14109,7 +14374,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -14208,7 +14473,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14220,7 +14485,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14233,7 +14498,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -14408,7 +14673,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14420,7 +14685,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14433,7 +14698,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -14594,7 +14859,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14606,7 +14871,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14619,7 +14884,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -14750,7 +15015,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14762,7 +15027,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14775,7 +15040,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -14841,7 +15106,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14853,7 +15118,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14866,7 +15131,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -14914,7 +15179,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14926,7 +15191,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14939,7 +15204,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -14964,7 +15229,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14976,7 +15241,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14989,7 +15254,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -15053,7 +15318,7 @@ type Repetition struct {
 
 func (x *Repetition) Reset() {
 	*x = Repetition{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15065,7 +15330,7 @@ func (x *Repetition) String() string {
 func (*Repetition) ProtoMessage() {}
 
 func (x *Repetition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15078,7 +15343,7 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
 func (*Repetition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Repetition) GetNote() string {
@@ -15170,7 +15435,7 @@ type CopiedHead struct {
 
 func (x *CopiedHead) Reset() {
 	*x = CopiedHead{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15182,7 +15447,7 @@ func (x *CopiedHead) String() string {
 func (*CopiedHead) ProtoMessage() {}
 
 func (x *CopiedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15195,7 +15460,7 @@ func (x *CopiedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedHead.ProtoReflect.Descriptor instead.
 func (*CopiedHead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *CopiedHead) GetRerunOf() []byte {
@@ -15279,7 +15544,7 @@ type CopiedRecorder struct {
 
 func (x *CopiedRecorder) Reset() {
 	*x = CopiedRecorder{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15291,7 +15556,7 @@ func (x *CopiedRecorder) String() string {
 func (*CopiedRecorder) ProtoMessage() {}
 
 func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15304,7 +15569,7 @@ func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedRecorder.ProtoReflect.Descriptor instead.
 func (*CopiedRecorder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *CopiedRecorder) GetId() []byte {
@@ -15335,7 +15600,7 @@ type CopiedEntry struct {
 
 func (x *CopiedEntry) Reset() {
 	*x = CopiedEntry{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15347,7 +15612,7 @@ func (x *CopiedEntry) String() string {
 func (*CopiedEntry) ProtoMessage() {}
 
 func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15360,7 +15625,7 @@ func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEntry.ProtoReflect.Descriptor instead.
 func (*CopiedEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *CopiedEntry) GetArguments() *Arguments {
@@ -15412,7 +15677,7 @@ type CopiedPosition struct {
 
 func (x *CopiedPosition) Reset() {
 	*x = CopiedPosition{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15424,7 +15689,7 @@ func (x *CopiedPosition) String() string {
 func (*CopiedPosition) ProtoMessage() {}
 
 func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15437,7 +15702,7 @@ func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedPosition.ProtoReflect.Descriptor instead.
 func (*CopiedPosition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *CopiedPosition) GetTopic() []byte {
@@ -15487,7 +15752,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15499,7 +15764,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15512,7 +15777,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *JournalPiece) GetFrom() uint32 {
@@ -15549,7 +15814,7 @@ type SetHeir struct {
 
 func (x *SetHeir) Reset() {
 	*x = SetHeir{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15561,7 +15826,7 @@ func (x *SetHeir) String() string {
 func (*SetHeir) ProtoMessage() {}
 
 func (x *SetHeir) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15574,7 +15839,7 @@ func (x *SetHeir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHeir.ProtoReflect.Descriptor instead.
 func (*SetHeir) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *SetHeir) GetCall() []byte {
@@ -15615,7 +15880,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15627,7 +15892,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15640,7 +15905,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -15712,7 +15977,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15724,7 +15989,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15737,7 +16002,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -15798,7 +16063,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15810,7 +16075,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15823,7 +16088,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -15928,7 +16193,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15940,7 +16205,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15953,7 +16218,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -15994,7 +16259,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16006,7 +16271,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16019,7 +16284,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -16091,7 +16356,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16103,7 +16368,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16116,7 +16381,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -16153,7 +16418,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16165,7 +16430,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16178,7 +16443,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -16221,7 +16486,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16233,7 +16498,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16246,7 +16511,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -16268,7 +16533,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16280,7 +16545,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16293,7 +16558,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -16328,7 +16593,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16340,7 +16605,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16353,7 +16618,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -16386,7 +16651,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16398,7 +16663,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16411,7 +16676,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -16475,7 +16740,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16487,7 +16752,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16500,7 +16765,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -16534,7 +16799,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16546,7 +16811,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16559,7 +16824,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -16580,7 +16845,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16592,7 +16857,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16605,7 +16870,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -16634,7 +16899,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16646,7 +16911,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16659,7 +16924,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -16694,7 +16959,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16706,7 +16971,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16719,7 +16984,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -16749,7 +17014,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16761,7 +17026,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16774,7 +17039,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -16845,7 +17110,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16857,7 +17122,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16870,7 +17135,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -17101,7 +17366,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17113,7 +17378,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17126,7 +17391,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -17155,7 +17420,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17167,7 +17432,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17180,7 +17445,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -17216,7 +17481,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17228,7 +17493,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17241,7 +17506,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -17280,7 +17545,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17292,7 +17557,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17305,7 +17570,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -17353,7 +17618,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17365,7 +17630,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17378,7 +17643,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -17399,7 +17664,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17411,7 +17676,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17424,7 +17689,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -17444,7 +17709,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17456,7 +17721,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17469,7 +17734,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -17488,7 +17753,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17500,7 +17765,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17513,7 +17778,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -17529,7 +17794,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17541,7 +17806,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17554,7 +17819,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Create) GetObject() *Object {
@@ -17600,7 +17865,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17612,7 +17877,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17625,7 +17890,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *By) GetUser() string {
@@ -17711,7 +17976,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17723,7 +17988,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17736,7 +18001,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Function) GetName() string {
@@ -17872,7 +18137,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17884,7 +18149,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17897,7 +18162,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Parameter) GetName() string {
@@ -17961,7 +18226,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17973,7 +18238,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17986,7 +18251,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Update) GetKind() Kind {
@@ -18115,7 +18380,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18127,7 +18392,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18140,7 +18405,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -18191,7 +18456,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18203,7 +18468,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18216,7 +18481,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -18251,7 +18516,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18263,7 +18528,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18276,7 +18541,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -18310,7 +18575,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18322,7 +18587,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18335,7 +18600,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -18404,7 +18669,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18416,7 +18681,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18429,7 +18694,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -18498,7 +18763,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18510,7 +18775,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18523,7 +18788,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -18583,7 +18848,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18595,7 +18860,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18608,7 +18873,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -18659,7 +18924,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18671,7 +18936,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18684,7 +18949,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -18726,7 +18991,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18738,7 +19003,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18751,7 +19016,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -18781,7 +19046,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18793,7 +19058,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18806,7 +19071,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -18852,7 +19117,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18864,7 +19129,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18877,7 +19142,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -18932,7 +19197,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18944,7 +19209,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18957,7 +19222,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -18979,7 +19244,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18991,7 +19256,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19004,7 +19269,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -19038,7 +19303,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19050,7 +19315,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19063,7 +19328,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -19084,7 +19349,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19096,7 +19361,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19109,7 +19374,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -19146,7 +19411,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19158,7 +19423,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19171,7 +19436,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -19206,7 +19471,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19218,7 +19483,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19231,7 +19496,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -19260,7 +19525,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19272,7 +19537,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19285,7 +19550,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -19313,7 +19578,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19325,7 +19590,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19338,7 +19603,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Point) GetX() int32 {
@@ -19370,7 +19635,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19382,7 +19647,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19395,7 +19660,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -19476,7 +19741,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19488,7 +19753,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19501,7 +19766,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Report) GetNode() string {
@@ -19567,7 +19832,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19579,7 +19844,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19592,7 +19857,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -19700,7 +19965,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19712,7 +19977,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19725,7 +19990,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -19774,7 +20039,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19786,7 +20051,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19799,7 +20064,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -19820,7 +20085,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19832,7 +20097,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19845,7 +20110,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -19866,7 +20131,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19878,7 +20143,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19891,7 +20156,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -19911,7 +20176,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19923,7 +20188,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19936,7 +20201,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -19960,7 +20225,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19972,7 +20237,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19985,7 +20250,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Replica) GetNode() string {
@@ -20036,7 +20301,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20048,7 +20313,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20061,7 +20326,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -20128,7 +20393,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20140,7 +20405,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20153,7 +20418,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -20265,7 +20530,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20277,7 +20542,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20290,7 +20555,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Location) GetPath() string {
@@ -20344,7 +20609,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20356,7 +20621,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20369,7 +20634,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -20550,7 +20815,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20562,7 +20827,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20575,7 +20840,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -20595,7 +20860,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20607,7 +20872,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20620,7 +20885,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -20646,7 +20911,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20658,7 +20923,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20671,7 +20936,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -20742,7 +21007,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20754,7 +21019,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20767,7 +21032,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -20809,7 +21074,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20821,7 +21086,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20834,7 +21099,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -20863,7 +21128,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20875,7 +21140,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20888,7 +21153,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Completed) GetStale() bool {
@@ -20932,7 +21197,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20944,7 +21209,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20957,7 +21222,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -21012,7 +21277,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21024,7 +21289,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21037,7 +21302,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -21140,7 +21405,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21152,7 +21417,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21165,7 +21430,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Start) GetSession() string {
@@ -21477,7 +21742,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21489,7 +21754,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21502,7 +21767,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -21554,7 +21819,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21566,7 +21831,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21579,7 +21844,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Abort) GetSession() string {
@@ -21631,7 +21896,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21643,7 +21908,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21656,7 +21921,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -21712,7 +21977,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21724,7 +21989,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21737,7 +22002,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -21815,7 +22080,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21827,7 +22092,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21840,7 +22105,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -21887,7 +22152,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21899,7 +22164,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21912,7 +22177,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -21952,7 +22217,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21964,7 +22229,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21977,7 +22242,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -21998,7 +22263,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22010,7 +22275,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22023,7 +22288,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -22051,7 +22316,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22063,7 +22328,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22076,7 +22341,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -22106,7 +22371,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22118,7 +22383,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22131,7 +22396,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -22163,7 +22428,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22175,7 +22440,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22188,7 +22453,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *MapInfo) GetName() string {
@@ -22235,7 +22500,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22247,7 +22512,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22260,7 +22525,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *MapRange) GetMap() string {
@@ -22325,7 +22590,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22337,7 +22602,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22350,7 +22615,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -22377,7 +22642,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22389,7 +22654,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22402,7 +22667,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{234}
+	return file_messages_commands_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -22422,7 +22687,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22434,7 +22699,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22447,7 +22712,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{235}
+	return file_messages_commands_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -22467,7 +22732,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22479,7 +22744,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22492,7 +22757,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{236}
+	return file_messages_commands_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -22511,7 +22776,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22523,7 +22788,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22536,7 +22801,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{237}
+	return file_messages_commands_proto_rawDescGZIP(), []int{240}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -22549,7 +22814,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22561,7 +22826,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22574,7 +22839,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{238}
+	return file_messages_commands_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -22603,7 +22868,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22615,7 +22880,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22628,7 +22893,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{239}
+	return file_messages_commands_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -22686,7 +22951,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22698,7 +22963,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22711,7 +22976,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{240}
+	return file_messages_commands_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *AppSocket) GetName() string {
@@ -22745,7 +23010,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22757,7 +23022,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22770,7 +23035,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{241}
+	return file_messages_commands_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -22814,7 +23079,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22826,7 +23091,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22839,7 +23104,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{242}
+	return file_messages_commands_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -22888,7 +23153,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22900,7 +23165,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22913,7 +23178,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{243}
+	return file_messages_commands_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -22990,7 +23255,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23002,7 +23267,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23015,7 +23280,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{244}
+	return file_messages_commands_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -23044,7 +23309,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23056,7 +23321,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23069,7 +23334,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{245}
+	return file_messages_commands_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -23089,7 +23354,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23101,7 +23366,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23114,7 +23379,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{246}
+	return file_messages_commands_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -23137,7 +23402,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23149,7 +23414,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23162,7 +23427,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{247}
+	return file_messages_commands_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -23205,7 +23470,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23217,7 +23482,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23230,7 +23495,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{248}
+	return file_messages_commands_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -24018,8 +24283,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xec\n" +
-	"\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\x8f\v\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -24069,19 +24333,23 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05route\x18\x8e\a \x01(\v2\x0e.flow.v1.RouteR\x05route\x12\x1e\n" +
 	"\n" +
 	"latest_key\x18\x8f\a \x01(\x03R\tlatestKey\x12\x19\n" +
-	"\awebhook\x18\xb3\a \x01(\bR\awebhook:\f\x8a\xb5\x18\b\b\n" +
+	"\awebhook\x18\xb3\a \x01(\bR\awebhook\x12!\n" +
+	"\fgate_at_home\x18\xb4\a \x01(\bR\n" +
+	"gateAtHome:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
 	"_timelimitB\v\n" +
-	"\t_deadline\"?\n" +
+	"\t_deadline\"\x81\x01\n" +
 	"\x05Route\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
 	"partitions\x12\x16\n" +
-	"\x06widths\x18\x02 \x03(\rR\x06widths\"\x82\x02\n" +
+	"\x06widths\x18\x02 \x03(\rR\x06widths\x12#\n" +
+	"\x03key\x18\x03 \x01(\v2\x11.flow.v1.KeyRulesR\x03key\x12\x1b\n" +
+	"\tkey_since\x18\x04 \x01(\rR\bkeySince\"\x82\x02\n" +
 	"\x0eConfigureClass\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x18\n" +
@@ -24090,7 +24358,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\asenders\x18\x05 \x01(\rR\asenders\x12\x1b\n" +
 	"\tmarker_of\x18\x06 \x01(\rR\bmarkerOf\x12\x1a\n" +
 	"\bremovals\x18\a \x01(\rR\bremovals\x12\x1b\n" +
-	"\tlow_space\x18\b \x01(\bR\blowSpace:\f\x8a\xb5\x18\b\b%\x10\x01\x18\x00 \x01\"\xdd\x02\n" +
+	"\tlow_space\x18\b \x01(\bR\blowSpace:\f\x8a\xb5\x18\b\b%\x10\x01\x18\x00 \x01\"\xe9\x03\n" +
 	"\n" +
 	"MoveActors\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
@@ -24105,7 +24373,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"deadlocked\x12\x1a\n" +
 	"\bremovals\x18\t \x01(\rR\bremovals\x12\x1a\n" +
 	"\breleases\x18\n" +
-	" \x01(\x04R\breleases:\f\x8a\xb5\x18\b\b&\x10\x01\x18\x00 \x00\"\xd6\x01\n" +
+	" \x01(\x04R\breleases\x12-\n" +
+	"\ainvited\x18\v \x03(\v2\x13.flow.v1.MovedActorR\ainvited\x12/\n" +
+	"\brecalled\x18\f \x03(\v2\x13.flow.v1.MovedActorR\brecalled\x12*\n" +
+	"\x05freed\x18\r \x03(\v2\x14.flow.v1.FreedPermitR\x05freed:\f\x8a\xb5\x18\b\b&\x10\x01\x18\x00 \x00\"\xfb\x01\n" +
 	"\n" +
 	"MovedActor\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12&\n" +
@@ -24114,7 +24385,23 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06active\x18\x04 \x01(\x03R\x06active\x12\x16\n" +
 	"\x06paused\x18\x05 \x01(\bR\x06paused\x12\x1c\n" +
 	"\tcontinues\x18\x06 \x01(\bR\tcontinues\x12&\n" +
-	"\x04feed\x18\a \x01(\v2\x12.flow.v1.MovedFeedR\x04feed\"\x84\x01\n" +
+	"\x04feed\x18\a \x01(\v2\x12.flow.v1.MovedFeedR\x04feed\x12#\n" +
+	"\x03key\x18\b \x01(\v2\x11.flow.v1.MovedKeyR\x03key\"\xbd\x01\n" +
+	"\bMovedKey\x12\x16\n" +
+	"\x06paused\x18\x01 \x01(\bR\x06paused\x12%\n" +
+	"\vconcurrency\x18\x02 \x01(\x05H\x00R\vconcurrency\x88\x01\x01\x12\x17\n" +
+	"\x04rate\x18\x03 \x01(\tH\x01R\x04rate\x88\x01\x01\x12\x12\n" +
+	"\x04pace\x18\x04 \x01(\fR\x04pace\x12,\n" +
+	"\arunning\x18\x05 \x03(\v2\x12.flow.v1.LeftCallsR\arunningB\x0e\n" +
+	"\f_concurrencyB\a\n" +
+	"\x05_rate\"5\n" +
+	"\tLeftCalls\x12\x12\n" +
+	"\x04left\x18\x01 \x01(\rR\x04left\x12\x14\n" +
+	"\x05calls\x18\x02 \x01(\x04R\x05calls\"M\n" +
+	"\vFreedPermit\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x12\n" +
+	"\x04left\x18\x02 \x01(\rR\x04left\x12\x18\n" +
+	"\aversion\x18\x03 \x01(\rR\aversion\"\x84\x01\n" +
 	"\tMovedFeed\x12!\n" +
 	"\x04stay\x18\x01 \x01(\v2\r.flow.v1.StayR\x04stay\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\x04R\acreated\x12\x14\n" +
@@ -24133,7 +24420,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06Waiter\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1b\n" +
-	"\tneeds_key\x18\x03 \x01(\bR\bneedsKey\"\xde\x01\n" +
+	"\tneeds_key\x18\x03 \x01(\bR\bneedsKey\"\x87\x02\n" +
 	"\tWantActor\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x12\n" +
@@ -24142,7 +24429,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bactor_id\x18\x05 \x01(\tR\aactorId\x12\x16\n" +
 	"\x06waiter\x18\x06 \x01(\fR\x06waiter\x12\x18\n" +
 	"\ablocked\x18\a \x01(\fR\ablocked\x12\x14\n" +
-	"\x05holds\x18\b \x03(\tR\x05holds:\f\x8a\xb5\x18\b\b\x1e\x10\x01\x18\x00 \x01\"\x87\x01\n" +
+	"\x05holds\x18\b \x03(\tR\x05holds\x12'\n" +
+	"\x0fconfirms_recall\x18\t \x01(\bR\x0econfirmsRecall:\f\x8a\xb5\x18\b\b\x1e\x10\x01\x18\x00 \x01\"\x87\x01\n" +
 	"\n" +
 	"FinishMove\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
@@ -24529,7 +24817,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06shards\x18\x8e\a \x01(\fR\x06shards\x12\x15\n" +
 	"\x05match\x18\x98\a \x01(\tR\x05matchB\n" +
 	"\n" +
-	"\b_refusal\"\x9d\x02\n" +
+	"\b_refusal\"\xd4\x02\n" +
 	"\bSendCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -24540,7 +24828,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\baccepted\x18\x91\a \x01(\x03R\baccepted\x124\n" +
 	"\n" +
 	"repetition\x18\xa2\a \x01(\v2\x13.flow.v1.RepetitionR\n" +
-	"repetition:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01\"\xc5\x01\n" +
+	"repetition\x12%\n" +
+	"\vmailbox_key\x18\xa3\a \x01(\tH\x00R\n" +
+	"mailboxKey\x88\x01\x01:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01B\x0e\n" +
+	"\f_mailbox_key\"\xc5\x01\n" +
 	"\vAppendItems\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -25465,7 +25756,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 250)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 253)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -25561,202 +25852,205 @@ var file_messages_commands_proto_goTypes = []any{
 	(*ConfigureClass)(nil),      // 91: flow.v1.ConfigureClass
 	(*MoveActors)(nil),          // 92: flow.v1.MoveActors
 	(*MovedActor)(nil),          // 93: flow.v1.MovedActor
-	(*MovedFeed)(nil),           // 94: flow.v1.MovedFeed
-	(*Stay)(nil),                // 95: flow.v1.Stay
-	(*SetLowSpace)(nil),         // 96: flow.v1.SetLowSpace
-	(*FindCycle)(nil),           // 97: flow.v1.FindCycle
-	(*Waiter)(nil),              // 98: flow.v1.Waiter
-	(*WantActor)(nil),           // 99: flow.v1.WantActor
-	(*FinishMove)(nil),          // 100: flow.v1.FinishMove
-	(*Schedule)(nil),            // 101: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 102: flow.v1.ScheduleState
-	(*TickPeriod)(nil),          // 103: flow.v1.TickPeriod
-	(*Leap)(nil),                // 104: flow.v1.Leap
-	(*FireSchedule)(nil),        // 105: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 106: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 107: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 108: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 109: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 110: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 111: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 112: flow.v1.Backfill
-	(*Ticked)(nil),              // 113: flow.v1.Ticked
-	(*Retention)(nil),           // 114: flow.v1.Retention
-	(*PlugTo)(nil),              // 115: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 116: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 117: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 118: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 119: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 120: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 121: flow.v1.Ingest
-	(*IngestItem)(nil),          // 122: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 123: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 124: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 125: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 126: flow.v1.Deliver
-	(*Parcel)(nil),              // 127: flow.v1.Parcel
-	(*Delivered)(nil),           // 128: flow.v1.Delivered
-	(*KeyRules)(nil),            // 129: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 130: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 131: flow.v1.SetState
-	(*RewriteActors)(nil),       // 132: flow.v1.RewriteActors
-	(*DeclaredIndex)(nil),       // 133: flow.v1.DeclaredIndex
-	(*IndexLoader)(nil),         // 134: flow.v1.IndexLoader
-	(*ConfigureIndexes)(nil),    // 135: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 136: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 137: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 138: flow.v1.ConfigureLimits
-	(*OverrideLimit)(nil),       // 139: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 140: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 141: flow.v1.RemoveClass
-	(*Changes)(nil),             // 142: flow.v1.Changes
-	(*AskReply)(nil),            // 143: flow.v1.AskReply
-	(*JournalRef)(nil),          // 144: flow.v1.JournalRef
-	(*Reminder)(nil),            // 145: flow.v1.Reminder
-	(*Request)(nil),             // 146: flow.v1.Request
-	(*SendCall)(nil),            // 147: flow.v1.SendCall
-	(*AppendItems)(nil),         // 148: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 149: flow.v1.TurnInput
-	(*Turn)(nil),                // 150: flow.v1.Turn
-	(*TurnStart)(nil),           // 151: flow.v1.TurnStart
-	(*StepStart)(nil),           // 152: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 153: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 154: flow.v1.Orphan
-	(*RerunCall)(nil),           // 155: flow.v1.RerunCall
-	(*Repetition)(nil),          // 156: flow.v1.Repetition
-	(*CopiedHead)(nil),          // 157: flow.v1.CopiedHead
-	(*CopiedRecorder)(nil),      // 158: flow.v1.CopiedRecorder
-	(*CopiedEntry)(nil),         // 159: flow.v1.CopiedEntry
-	(*CopiedPosition)(nil),      // 160: flow.v1.CopiedPosition
-	(*JournalPiece)(nil),        // 161: flow.v1.JournalPiece
-	(*SetHeir)(nil),             // 162: flow.v1.SetHeir
-	(*RewindCall)(nil),          // 163: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 164: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 165: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 166: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 167: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 168: flow.v1.RetryNow
-	(*Resolution)(nil),          // 169: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 170: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 171: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 172: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 173: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 174: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 175: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 176: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 177: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 178: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 179: flow.v1.Found
-	(*NodeInfo)(nil),            // 180: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 181: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 182: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 183: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 184: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 185: flow.v1.EndRepair
-	(*SetForming)(nil),          // 186: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 187: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 188: flow.v1.Rebalance
-	(*Create)(nil),              // 189: flow.v1.Create
-	(*By)(nil),                  // 190: flow.v1.By
-	(*Function)(nil),            // 191: flow.v1.Function
-	(*Parameter)(nil),           // 192: flow.v1.Parameter
-	(*Update)(nil),              // 193: flow.v1.Update
-	(*Delete)(nil),              // 194: flow.v1.Delete
-	(*StoreCommit)(nil),         // 195: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 196: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 197: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 198: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 199: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 200: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 201: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 202: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 203: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 204: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 205: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 206: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 207: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 208: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 209: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 210: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 211: flow.v1.SocketPlace
-	(*Point)(nil),               // 212: flow.v1.Point
-	(*ModelChange)(nil),         // 213: flow.v1.ModelChange
-	(*Report)(nil),              // 214: flow.v1.Report
-	(*DeploymentReport)(nil),    // 215: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 216: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 217: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 218: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 219: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 220: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 221: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 222: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 223: flow.v1.ErrorInfo
-	(*Location)(nil),            // 224: flow.v1.Location
-	(*Reply)(nil),               // 225: flow.v1.Reply
-	(*Replies)(nil),             // 226: flow.v1.Replies
-	(*ChunkPut)(nil),            // 227: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 228: flow.v1.Enqueued
-	(*Changed)(nil),             // 229: flow.v1.Changed
-	(*Deliveries)(nil),          // 230: flow.v1.Deliveries
-	(*Completed)(nil),           // 231: flow.v1.Completed
-	(*CallReply)(nil),           // 232: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 233: flow.v1.DeadLetter
-	(*Start)(nil),               // 234: flow.v1.Start
-	(*Spacing)(nil),             // 235: flow.v1.Spacing
-	(*Abort)(nil),               // 236: flow.v1.Abort
-	(*ImportActors)(nil),        // 237: flow.v1.ImportActors
-	(*ActorData)(nil),           // 238: flow.v1.ActorData
-	(*DueReminder)(nil),         // 239: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 240: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 241: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 242: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 243: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 244: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 245: flow.v1.MapInfo
-	(*MapRange)(nil),            // 246: flow.v1.MapRange
-	(*MapPage)(nil),             // 247: flow.v1.MapPage
-	(*Notified)(nil),            // 248: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 249: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 250: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 251: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 252: flow.v1.Ended
-	(*Manifest)(nil),            // 253: flow.v1.Manifest
-	(*AppSocket)(nil),           // 254: flow.v1.AppSocket
-	(*Progress)(nil),            // 255: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 256: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 257: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 258: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 259: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 260: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 261: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 262: flow.v1.LeaseBlobs
-	nil,                         // 263: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 264: flow.v1.FunctionKind
-	(*Code)(nil),                // 265: flow.v1.Code
-	(*ExternalCode)(nil),        // 266: flow.v1.ExternalCode
-	(*Object)(nil),              // 267: flow.v1.Object
-	(*Setting)(nil),             // 268: flow.v1.Setting
-	(*Webhook)(nil),             // 269: flow.v1.Webhook
-	(ArgumentKind)(0),           // 270: flow.v1.ArgumentKind
-	(Kind)(0),                   // 271: flow.v1.Kind
-	(*StoredCommit)(nil),        // 272: flow.v1.StoredCommit
-	(*Socket)(nil),              // 273: flow.v1.Socket
-	(*BuildProblem)(nil),        // 274: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 275: flow.v1.BackupStatus
+	(*MovedKey)(nil),            // 94: flow.v1.MovedKey
+	(*LeftCalls)(nil),           // 95: flow.v1.LeftCalls
+	(*FreedPermit)(nil),         // 96: flow.v1.FreedPermit
+	(*MovedFeed)(nil),           // 97: flow.v1.MovedFeed
+	(*Stay)(nil),                // 98: flow.v1.Stay
+	(*SetLowSpace)(nil),         // 99: flow.v1.SetLowSpace
+	(*FindCycle)(nil),           // 100: flow.v1.FindCycle
+	(*Waiter)(nil),              // 101: flow.v1.Waiter
+	(*WantActor)(nil),           // 102: flow.v1.WantActor
+	(*FinishMove)(nil),          // 103: flow.v1.FinishMove
+	(*Schedule)(nil),            // 104: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 105: flow.v1.ScheduleState
+	(*TickPeriod)(nil),          // 106: flow.v1.TickPeriod
+	(*Leap)(nil),                // 107: flow.v1.Leap
+	(*FireSchedule)(nil),        // 108: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 109: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 110: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 111: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 112: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 113: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 114: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 115: flow.v1.Backfill
+	(*Ticked)(nil),              // 116: flow.v1.Ticked
+	(*Retention)(nil),           // 117: flow.v1.Retention
+	(*PlugTo)(nil),              // 118: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 119: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 120: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 121: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 122: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 123: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 124: flow.v1.Ingest
+	(*IngestItem)(nil),          // 125: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 126: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 127: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 128: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 129: flow.v1.Deliver
+	(*Parcel)(nil),              // 130: flow.v1.Parcel
+	(*Delivered)(nil),           // 131: flow.v1.Delivered
+	(*KeyRules)(nil),            // 132: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 133: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 134: flow.v1.SetState
+	(*RewriteActors)(nil),       // 135: flow.v1.RewriteActors
+	(*DeclaredIndex)(nil),       // 136: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),         // 137: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),    // 138: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 139: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),       // 140: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 141: flow.v1.ConfigureLimits
+	(*OverrideLimit)(nil),       // 142: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 143: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 144: flow.v1.RemoveClass
+	(*Changes)(nil),             // 145: flow.v1.Changes
+	(*AskReply)(nil),            // 146: flow.v1.AskReply
+	(*JournalRef)(nil),          // 147: flow.v1.JournalRef
+	(*Reminder)(nil),            // 148: flow.v1.Reminder
+	(*Request)(nil),             // 149: flow.v1.Request
+	(*SendCall)(nil),            // 150: flow.v1.SendCall
+	(*AppendItems)(nil),         // 151: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 152: flow.v1.TurnInput
+	(*Turn)(nil),                // 153: flow.v1.Turn
+	(*TurnStart)(nil),           // 154: flow.v1.TurnStart
+	(*StepStart)(nil),           // 155: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 156: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 157: flow.v1.Orphan
+	(*RerunCall)(nil),           // 158: flow.v1.RerunCall
+	(*Repetition)(nil),          // 159: flow.v1.Repetition
+	(*CopiedHead)(nil),          // 160: flow.v1.CopiedHead
+	(*CopiedRecorder)(nil),      // 161: flow.v1.CopiedRecorder
+	(*CopiedEntry)(nil),         // 162: flow.v1.CopiedEntry
+	(*CopiedPosition)(nil),      // 163: flow.v1.CopiedPosition
+	(*JournalPiece)(nil),        // 164: flow.v1.JournalPiece
+	(*SetHeir)(nil),             // 165: flow.v1.SetHeir
+	(*RewindCall)(nil),          // 166: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 167: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 168: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 169: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 170: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 171: flow.v1.RetryNow
+	(*Resolution)(nil),          // 172: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 173: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 174: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 175: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 176: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 177: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 178: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 179: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 180: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 181: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 182: flow.v1.Found
+	(*NodeInfo)(nil),            // 183: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 184: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 185: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 186: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 187: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 188: flow.v1.EndRepair
+	(*SetForming)(nil),          // 189: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 190: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 191: flow.v1.Rebalance
+	(*Create)(nil),              // 192: flow.v1.Create
+	(*By)(nil),                  // 193: flow.v1.By
+	(*Function)(nil),            // 194: flow.v1.Function
+	(*Parameter)(nil),           // 195: flow.v1.Parameter
+	(*Update)(nil),              // 196: flow.v1.Update
+	(*Delete)(nil),              // 197: flow.v1.Delete
+	(*StoreCommit)(nil),         // 198: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 199: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 200: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 201: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 202: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),         // 203: flow.v1.ValuePeriod
+	(*ValueChange)(nil),         // 204: flow.v1.ValueChange
+	(*StagedSettings)(nil),      // 205: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 206: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 207: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 208: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 209: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 210: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 211: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 212: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 213: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 214: flow.v1.SocketPlace
+	(*Point)(nil),               // 215: flow.v1.Point
+	(*ModelChange)(nil),         // 216: flow.v1.ModelChange
+	(*Report)(nil),              // 217: flow.v1.Report
+	(*DeploymentReport)(nil),    // 218: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 219: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 220: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),   // 221: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),        // 222: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 223: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 224: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 225: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 226: flow.v1.ErrorInfo
+	(*Location)(nil),            // 227: flow.v1.Location
+	(*Reply)(nil),               // 228: flow.v1.Reply
+	(*Replies)(nil),             // 229: flow.v1.Replies
+	(*ChunkPut)(nil),            // 230: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 231: flow.v1.Enqueued
+	(*Changed)(nil),             // 232: flow.v1.Changed
+	(*Deliveries)(nil),          // 233: flow.v1.Deliveries
+	(*Completed)(nil),           // 234: flow.v1.Completed
+	(*CallReply)(nil),           // 235: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 236: flow.v1.DeadLetter
+	(*Start)(nil),               // 237: flow.v1.Start
+	(*Spacing)(nil),             // 238: flow.v1.Spacing
+	(*Abort)(nil),               // 239: flow.v1.Abort
+	(*ImportActors)(nil),        // 240: flow.v1.ImportActors
+	(*ActorData)(nil),           // 241: flow.v1.ActorData
+	(*DueReminder)(nil),         // 242: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 243: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 244: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 245: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 246: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 247: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 248: flow.v1.MapInfo
+	(*MapRange)(nil),            // 249: flow.v1.MapRange
+	(*MapPage)(nil),             // 250: flow.v1.MapPage
+	(*Notified)(nil),            // 251: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 252: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 253: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 254: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 255: flow.v1.Ended
+	(*Manifest)(nil),            // 256: flow.v1.Manifest
+	(*AppSocket)(nil),           // 257: flow.v1.AppSocket
+	(*Progress)(nil),            // 258: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 259: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 260: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 261: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 262: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 263: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 264: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 265: flow.v1.LeaseBlobs
+	nil,                         // 266: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 267: flow.v1.FunctionKind
+	(*Code)(nil),                // 268: flow.v1.Code
+	(*ExternalCode)(nil),        // 269: flow.v1.ExternalCode
+	(*Object)(nil),              // 270: flow.v1.Object
+	(*Setting)(nil),             // 271: flow.v1.Setting
+	(*Webhook)(nil),             // 272: flow.v1.Webhook
+	(ArgumentKind)(0),           // 273: flow.v1.ArgumentKind
+	(Kind)(0),                   // 274: flow.v1.Kind
+	(*StoredCommit)(nil),        // 275: flow.v1.StoredCommit
+	(*Socket)(nil),              // 276: flow.v1.Socket
+	(*BuildProblem)(nil),        // 277: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 278: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	21,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	264, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	267, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	25,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	20,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
 	0,   // 8: flow.v1.Call.state:type_name -> flow.v1.CallState
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
 	19,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
-	255, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	258, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	16,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
 	16,  // 13: flow.v1.Call.error:type_name -> flow.v1.Failure
 	14,  // 14: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
@@ -25776,7 +26070,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	20,  // 28: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
 	0,   // 29: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
 	30,  // 30: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
-	114, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	117, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	33,  // 32: flow.v1.Bind.binding:type_name -> flow.v1.Binding
 	14,  // 33: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
 	20,  // 34: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
@@ -25798,13 +26092,13 @@ var file_messages_commands_proto_depIdxs = []int32{
 	21,  // 50: flow.v1.Ask.step:type_name -> flow.v1.Step
 	49,  // 51: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
 	28,  // 52: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
-	114, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	149, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	117, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
+	152, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
 	28,  // 55: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	230, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	233, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
 	28,  // 57: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
 	21,  // 58: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	265, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	268, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
 	21,  // 60: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 61: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
 	16,  // 62: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
@@ -25813,224 +26107,230 @@ var file_messages_commands_proto_depIdxs = []int32{
 	14,  // 65: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
 	25,  // 66: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
 	20,  // 67: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	127, // 68: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	130, // 68: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
 	5,   // 69: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
 	71,  // 70: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
 	6,   // 71: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	16,  // 72: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	15,  // 73: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	142, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	145, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
 	74,  // 75: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	255, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	258, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	73,  // 77: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	265, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	268, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	85,  // 79: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	83,  // 80: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	82,  // 81: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	200, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	203, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
 	84,  // 83: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	84,  // 84: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	265, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	115, // 86: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	116, // 87: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	192, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	114, // 89: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	101, // 90: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	264, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	129, // 92: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	268, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	118, // 86: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	119, // 87: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	195, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	117, // 89: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	104, // 90: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	267, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	132, // 92: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	90,  // 93: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
-	90,  // 94: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
-	93,  // 95: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
-	93,  // 96: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
-	93,  // 97: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	238, // 98: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
-	94,  // 99: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
-	95,  // 100: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
-	98,  // 101: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
-	101, // 102: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	104, // 103: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	103, // 104: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 105: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	107, // 106: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	103, // 107: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 108: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	106, // 109: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	110, // 110: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	107, // 111: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	106, // 112: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	223, // 113: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	119, // 114: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	122, // 115: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	28,  // 116: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	65,  // 117: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	36,  // 118: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	122, // 119: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	127, // 120: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	134, // 121: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	133, // 122: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	190, // 123: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	137, // 124: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	190, // 125: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	146, // 126: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	145, // 127: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	243, // 128: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	26,  // 129: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 130: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	144, // 131: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	144, // 132: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	144, // 133: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	143, // 134: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	62,  // 135: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	144, // 136: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 137: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 138: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 139: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	25,  // 140: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 141: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	28,  // 142: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	21,  // 143: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	265, // 144: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	156, // 145: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
-	8,   // 146: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 147: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 148: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	149, // 149: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	146, // 150: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	62,  // 151: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	144, // 152: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	26,  // 153: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	150, // 154: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	150, // 155: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	152, // 156: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	264, // 157: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	153, // 158: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	20,  // 159: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	28,  // 160: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	264, // 161: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
-	157, // 162: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
-	265, // 163: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
-	158, // 164: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
-	14,  // 165: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
-	149, // 166: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
-	150, // 167: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
-	149, // 168: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
-	160, // 169: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
-	159, // 170: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
-	166, // 171: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 172: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	164, // 173: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	174, // 174: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	190, // 175: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	180, // 176: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	263, // 177: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	266, // 178: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	266, // 179: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	180, // 180: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	267, // 181: flow.v1.Create.object:type_name -> flow.v1.Object
-	191, // 182: flow.v1.Create.functions:type_name -> flow.v1.Function
-	254, // 183: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	190, // 184: flow.v1.Create.by:type_name -> flow.v1.By
-	192, // 185: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	264, // 186: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	268, // 187: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	269, // 188: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	270, // 189: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	271, // 190: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	267, // 191: flow.v1.Update.object:type_name -> flow.v1.Object
-	191, // 192: flow.v1.Update.functions:type_name -> flow.v1.Function
-	254, // 193: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	190, // 194: flow.v1.Update.by:type_name -> flow.v1.By
-	202, // 195: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	271, // 196: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	190, // 197: flow.v1.Delete.by:type_name -> flow.v1.By
-	272, // 198: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	190, // 199: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	190, // 200: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	190, // 201: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	271, // 202: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	242, // 203: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	190, // 204: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	223, // 205: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	200, // 206: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	191, // 207: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	201, // 208: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	273, // 209: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	273, // 210: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	202, // 211: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	190, // 212: flow.v1.Rollback.by:type_name -> flow.v1.By
-	190, // 213: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	208, // 214: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	213, // 215: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	190, // 216: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	211, // 217: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	212, // 218: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	189, // 219: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	193, // 220: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	194, // 221: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	215, // 222: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	267, // 223: flow.v1.Report.workers:type_name -> flow.v1.Object
-	253, // 224: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	274, // 225: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	253, // 226: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	221, // 227: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	275, // 228: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	221, // 229: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 230: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	224, // 231: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 232: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	223, // 233: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	228, // 234: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	229, // 235: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	231, // 236: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	232, // 237: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	226, // 238: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	227, // 239: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	241, // 240: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	113, // 241: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	258, // 242: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	225, // 243: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 244: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	230, // 245: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	267, // 246: flow.v1.Changed.object:type_name -> flow.v1.Object
-	230, // 247: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	267, // 248: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 249: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 250: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	164, // 251: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	167, // 252: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 253: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 254: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 255: flow.v1.Start.again:type_name -> flow.v1.Again
-	265, // 256: flow.v1.Start.code:type_name -> flow.v1.Code
-	264, // 257: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	151, // 258: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	245, // 259: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	20,  // 260: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	235, // 261: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	201, // 262: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	238, // 263: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	239, // 264: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	243, // 265: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 266: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	240, // 267: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	244, // 268: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	244, // 269: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	102, // 270: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 271: flow.v1.Ended.call:type_name -> flow.v1.Call
-	191, // 272: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	254, // 273: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	253, // 274: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	273, // 275: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	256, // 276: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	256, // 277: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	257, // 278: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	257, // 279: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	257, // 280: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	281, // [281:281] is the sub-list for method output_type
-	281, // [281:281] is the sub-list for method input_type
-	281, // [281:281] is the sub-list for extension type_name
-	281, // [281:281] is the sub-list for extension extendee
-	0,   // [0:281] is the sub-list for field type_name
+	132, // 94: flow.v1.Route.key:type_name -> flow.v1.KeyRules
+	90,  // 95: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
+	93,  // 96: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
+	93,  // 97: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
+	93,  // 98: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
+	93,  // 99: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
+	93,  // 100: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
+	96,  // 101: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
+	241, // 102: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	97,  // 103: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
+	94,  // 104: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
+	95,  // 105: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
+	98,  // 106: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
+	101, // 107: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
+	104, // 108: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	107, // 109: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	106, // 110: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 111: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	110, // 112: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	106, // 113: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 114: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	109, // 115: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	113, // 116: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	110, // 117: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	109, // 118: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	226, // 119: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	122, // 120: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	125, // 121: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	28,  // 122: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	65,  // 123: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	36,  // 124: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	125, // 125: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	130, // 126: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	137, // 127: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	136, // 128: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	193, // 129: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	140, // 130: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	193, // 131: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	149, // 132: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	148, // 133: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	246, // 134: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	26,  // 135: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 136: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	147, // 137: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	147, // 138: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	147, // 139: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	146, // 140: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	62,  // 141: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	147, // 142: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 143: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 144: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 145: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	25,  // 146: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 147: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	28,  // 148: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	21,  // 149: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	268, // 150: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	159, // 151: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	8,   // 152: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 153: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 154: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	152, // 155: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	149, // 156: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	62,  // 157: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	147, // 158: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	26,  // 159: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	153, // 160: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	153, // 161: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	155, // 162: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	267, // 163: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	156, // 164: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	20,  // 165: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	28,  // 166: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	267, // 167: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	160, // 168: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	268, // 169: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	161, // 170: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 171: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	152, // 172: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	153, // 173: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	152, // 174: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	163, // 175: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	162, // 176: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	169, // 177: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 178: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	167, // 179: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	177, // 180: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	193, // 181: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	183, // 182: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	266, // 183: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	269, // 184: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	269, // 185: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	183, // 186: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	270, // 187: flow.v1.Create.object:type_name -> flow.v1.Object
+	194, // 188: flow.v1.Create.functions:type_name -> flow.v1.Function
+	257, // 189: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	193, // 190: flow.v1.Create.by:type_name -> flow.v1.By
+	195, // 191: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	267, // 192: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	271, // 193: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	272, // 194: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	273, // 195: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	274, // 196: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	270, // 197: flow.v1.Update.object:type_name -> flow.v1.Object
+	194, // 198: flow.v1.Update.functions:type_name -> flow.v1.Function
+	257, // 199: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	193, // 200: flow.v1.Update.by:type_name -> flow.v1.By
+	205, // 201: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	274, // 202: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	193, // 203: flow.v1.Delete.by:type_name -> flow.v1.By
+	275, // 204: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	193, // 205: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	193, // 206: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	193, // 207: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	274, // 208: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	245, // 209: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	193, // 210: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	226, // 211: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	203, // 212: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	194, // 213: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	204, // 214: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	276, // 215: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	276, // 216: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	205, // 217: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	193, // 218: flow.v1.Rollback.by:type_name -> flow.v1.By
+	193, // 219: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	211, // 220: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	216, // 221: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	193, // 222: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	214, // 223: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	215, // 224: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	192, // 225: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	196, // 226: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	197, // 227: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	218, // 228: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	270, // 229: flow.v1.Report.workers:type_name -> flow.v1.Object
+	256, // 230: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	277, // 231: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	256, // 232: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	224, // 233: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	278, // 234: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	224, // 235: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 236: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	227, // 237: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 238: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	226, // 239: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	231, // 240: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	232, // 241: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	234, // 242: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	235, // 243: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	229, // 244: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	230, // 245: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	244, // 246: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	116, // 247: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	261, // 248: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	228, // 249: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 250: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	233, // 251: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	270, // 252: flow.v1.Changed.object:type_name -> flow.v1.Object
+	233, // 253: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	270, // 254: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 255: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 256: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	167, // 257: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	170, // 258: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 259: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 260: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 261: flow.v1.Start.again:type_name -> flow.v1.Again
+	268, // 262: flow.v1.Start.code:type_name -> flow.v1.Code
+	267, // 263: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	154, // 264: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	248, // 265: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	20,  // 266: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	238, // 267: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	204, // 268: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	241, // 269: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	242, // 270: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	246, // 271: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 272: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	243, // 273: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	247, // 274: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	247, // 275: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	105, // 276: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 277: flow.v1.Ended.call:type_name -> flow.v1.Call
+	194, // 278: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	257, // 279: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	256, // 280: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	276, // 281: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	259, // 282: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	259, // 283: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	260, // 284: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	260, // 285: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	260, // 286: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	287, // [287:287] is the sub-list for method output_type
+	287, // [287:287] is the sub-list for method input_type
+	287, // [287:287] is the sub-list for extension type_name
+	287, // [287:287] is the sub-list for extension extendee
+	0,   // [0:287] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -26045,23 +26345,25 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[47].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[59].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[75].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[94].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[80].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[97].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[115].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[116].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[117].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[125].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[118].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[119].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[120].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[128].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[132].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[199].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[131].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[135].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[136].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[202].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[211].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[214].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -26079,7 +26381,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   250,
+			NumMessages:   253,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

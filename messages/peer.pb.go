@@ -10233,6 +10233,8 @@ type ClassRoute struct {
 	Senders       uint32                 `protobuf:"varint,4,opt,name=senders,proto3" json:"senders,omitempty"`              // as in ConfigureClass, for the latest move
 	Unfinished    []uint32               `protobuf:"varint,5,rep,packed,name=unfinished,proto3" json:"unfinished,omitempty"` // the former owners that have not sent FinishMove yet
 	Removals      uint32                 `protobuf:"varint,6,opt,name=removals,proto3" json:"removals,omitempty"`            // how often the class was removed after it had left home; from Level080 on
+	Key           *KeyRules              `protobuf:"bytes,7,opt,name=key,proto3" json:"key,omitempty"`                       // this and the next are as in Route, if the class stands for a socket's keys
+	KeySince      uint32                 `protobuf:"varint,8,opt,name=key_since,json=keySince,proto3" json:"key_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10305,6 +10307,20 @@ func (x *ClassRoute) GetUnfinished() []uint32 {
 func (x *ClassRoute) GetRemovals() uint32 {
 	if x != nil {
 		return x.Removals
+	}
+	return 0
+}
+
+func (x *ClassRoute) GetKey() *KeyRules {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *ClassRoute) GetKeySince() uint32 {
+	if x != nil {
+		return x.KeySince
 	}
 	return 0
 }
@@ -10622,15 +10638,19 @@ func (x *LargeActor) GetSent() bool {
 // ActorTransit is what a partition stores about an actor that it awaits or must send on. Numbers are versions
 // of the class's route.
 type ActorTransit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Leaves        uint32                 `protobuf:"varint,1,opt,name=leaves,proto3" json:"leaves,omitempty"`                                 // the copy in this partition goes to the owner under this route
-	Frozen        bool                   `protobuf:"varint,2,opt,name=frozen,proto3" json:"frozen,omitempty"`                                 // that copy is being sent
-	Readers       []uint64               `protobuf:"varint,3,rep,packed,name=readers,proto3" json:"readers,omitempty"`                        // read-only calls that may still need it
-	ReportedBusy  uint32                 `protobuf:"varint,4,opt,name=reported_busy,json=reportedBusy,proto3" json:"reported_busy,omitempty"` // the owner under this route knows that the actor comes later
-	Awaited       []uint32               `protobuf:"varint,5,rep,packed,name=awaited,proto3" json:"awaited,omitempty"`                        // the actor arrives under each of these routes; sorted
-	BusyAt        uint32                 `protobuf:"varint,6,opt,name=busy_at,json=busyAt,proto3" json:"busy_at,omitempty"`                   // the partition that has reported it as busy
-	Receiving     bool                   `protobuf:"varint,7,opt,name=receiving,proto3" json:"receiving,omitempty"`                           // its copy has arrived, but the former owner still has one
-	Wanted        bool                   `protobuf:"varint,8,opt,name=wanted,proto3" json:"wanted,omitempty"`                                 // a call waits for it at its next owner; from Level080 on
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Leaves       uint32                 `protobuf:"varint,1,opt,name=leaves,proto3" json:"leaves,omitempty"`                                 // the copy in this partition goes to the owner under this route
+	Frozen       bool                   `protobuf:"varint,2,opt,name=frozen,proto3" json:"frozen,omitempty"`                                 // that copy is being sent
+	Readers      []uint64               `protobuf:"varint,3,rep,packed,name=readers,proto3" json:"readers,omitempty"`                        // read-only calls that may still need it
+	ReportedBusy uint32                 `protobuf:"varint,4,opt,name=reported_busy,json=reportedBusy,proto3" json:"reported_busy,omitempty"` // the owner under this route knows that the actor comes later
+	Awaited      []uint32               `protobuf:"varint,5,rep,packed,name=awaited,proto3" json:"awaited,omitempty"`                        // the actor arrives under each of these routes; sorted
+	BusyAt       uint32                 `protobuf:"varint,6,opt,name=busy_at,json=busyAt,proto3" json:"busy_at,omitempty"`                   // the partition that has reported it as busy
+	Receiving    bool                   `protobuf:"varint,7,opt,name=receiving,proto3" json:"receiving,omitempty"`                           // its copy has arrived, but the former owner still has one
+	Wanted       bool                   `protobuf:"varint,8,opt,name=wanted,proto3" json:"wanted,omitempty"`                                 // a call waits for it at its next owner; from Level080 on
+	// The remaining fields are for mailbox keys.
+	Invited       []uint32 `protobuf:"varint,9,rep,packed,name=invited,proto3" json:"invited,omitempty"`          // the owners under these routes relay the key's calls here
+	Recalled      bool     `protobuf:"varint,10,opt,name=recalled,proto3" json:"recalled,omitempty"`              // the next owner has been asked to stop that
+	Invitations   []uint32 `protobuf:"varint,11,rep,packed,name=invitations,proto3" json:"invitations,omitempty"` // those of awaited whose former owners take the key's calls
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10719,6 +10739,27 @@ func (x *ActorTransit) GetWanted() bool {
 		return x.Wanted
 	}
 	return false
+}
+
+func (x *ActorTransit) GetInvited() []uint32 {
+	if x != nil {
+		return x.Invited
+	}
+	return nil
+}
+
+func (x *ActorTransit) GetRecalled() bool {
+	if x != nil {
+		return x.Recalled
+	}
+	return false
+}
+
+func (x *ActorTransit) GetInvitations() []uint32 {
+	if x != nil {
+		return x.Invitations
+	}
+	return nil
 }
 
 // MoveQuery asks a shard for its part in the moves of a class.
@@ -10843,6 +10884,7 @@ type ShardMove struct {
 	ReleasedTo    map[uint32]uint64 `protobuf:"bytes,10,rep,name=released_to,json=releasedTo,proto3" json:"released_to,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // this and the next are as in ClassMove
 	ReleasedFrom  map[uint32]uint64 `protobuf:"bytes,11,rep,name=released_from,json=releasedFrom,proto3" json:"released_from,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	LowSpace      []uint32          `protobuf:"varint,12,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"` // the partitions for whose disks some of its actors wait
+	Held          int64             `protobuf:"varint,13,opt,name=held,proto3" json:"held,omitempty"`                                // the calls that wait here for the keys in MoveQuery.actor_ids, up to a limit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10959,6 +11001,13 @@ func (x *ShardMove) GetLowSpace() []uint32 {
 		return x.LowSpace
 	}
 	return nil
+}
+
+func (x *ShardMove) GetHeld() int64 {
+	if x != nil {
+		return x.Held
+	}
+	return 0
 }
 
 var File_messages_peer_proto protoreflect.FileDescriptor
@@ -11779,7 +11828,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06refers\x18\x02 \x01(\bR\x06refers\"L\n" +
 	"\x12StoredExpectations\x12\x18\n" +
 	"\asockets\x18\x01 \x03(\tR\asockets\x12\x1c\n" +
-	"\tabandoned\x18\x02 \x03(\tR\tabandoned\"\xaa\x01\n" +
+	"\tabandoned\x18\x02 \x03(\tR\tabandoned\"\xec\x01\n" +
 	"\n" +
 	"ClassRoute\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x18\n" +
@@ -11789,7 +11838,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"unfinished\x18\x05 \x03(\rR\n" +
 	"unfinished\x12\x1a\n" +
-	"\bremovals\x18\x06 \x01(\rR\bremovals\"\xd1\t\n" +
+	"\bremovals\x18\x06 \x01(\rR\bremovals\x12#\n" +
+	"\x03key\x18\a \x01(\v2\x11.flow.v1.KeyRulesR\x03key\x12\x1b\n" +
+	"\tkey_since\x18\b \x01(\rR\bkeySince\"\xd1\t\n" +
 	"\tClassMove\x12$\n" +
 	"\x05route\x18\x01 \x01(\v2\x0e.flow.v1.RouteR\x05route\x12\x18\n" +
 	"\asockets\x18\x02 \x03(\tR\asockets\x12'\n" +
@@ -11844,7 +11895,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"next_entry\x18\x03 \x01(\fR\tnextEntry\x12+\n" +
 	"\x11next_notification\x18\x04 \x01(\x04R\x10nextNotification\x12\x12\n" +
-	"\x04sent\x18\x05 \x01(\bR\x04sent\"\xe6\x01\n" +
+	"\x04sent\x18\x05 \x01(\bR\x04sent\"\xbe\x02\n" +
 	"\fActorTransit\x12\x16\n" +
 	"\x06leaves\x18\x01 \x01(\rR\x06leaves\x12\x16\n" +
 	"\x06frozen\x18\x02 \x01(\bR\x06frozen\x12\x18\n" +
@@ -11853,13 +11904,17 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\aawaited\x18\x05 \x03(\rR\aawaited\x12\x17\n" +
 	"\abusy_at\x18\x06 \x01(\rR\x06busyAt\x12\x1c\n" +
 	"\treceiving\x18\a \x01(\bR\treceiving\x12\x16\n" +
-	"\x06wanted\x18\b \x01(\bR\x06wanted\"\\\n" +
+	"\x06wanted\x18\b \x01(\bR\x06wanted\x12\x18\n" +
+	"\ainvited\x18\t \x03(\rR\ainvited\x12\x1a\n" +
+	"\brecalled\x18\n" +
+	" \x01(\bR\brecalled\x12 \n" +
+	"\vinvitations\x18\v \x03(\rR\vinvitations\"\\\n" +
 	"\tMoveQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1b\n" +
 	"\tactor_ids\x18\x03 \x03(\tR\bactorIds\"&\n" +
 	"\fAppliedQuery\x12\x16\n" +
-	"\x06sender\x18\x01 \x01(\rR\x06sender\"\x91\x04\n" +
+	"\x06sender\x18\x01 \x01(\rR\x06sender\"\xa5\x04\n" +
 	"\tShardMove\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x06moving\x18\x02 \x01(\bR\x06moving\x12\x12\n" +
@@ -11874,7 +11929,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	" \x03(\v2\".flow.v1.ShardMove.ReleasedToEntryR\n" +
 	"releasedTo\x12I\n" +
 	"\rreleased_from\x18\v \x03(\v2$.flow.v1.ShardMove.ReleasedFromEntryR\freleasedFrom\x12\x1b\n" +
-	"\tlow_space\x18\f \x03(\rR\blowSpace\x1a=\n" +
+	"\tlow_space\x18\f \x03(\rR\blowSpace\x12\x12\n" +
+	"\x04held\x18\r \x01(\x03R\x04held\x1a=\n" +
 	"\x0fReleasedToEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a?\n" +
@@ -12121,9 +12177,10 @@ var file_messages_peer_proto_goTypes = []any{
 	(*Repository)(nil),              // 204: flow.v1.Repository
 	(*SetUpload)(nil),               // 205: flow.v1.SetUpload
 	(*BlobRecord)(nil),              // 206: flow.v1.BlobRecord
-	(*Route)(nil),                   // 207: flow.v1.Route
-	(*MovedActor)(nil),              // 208: flow.v1.MovedActor
-	(*Deliveries)(nil),              // 209: flow.v1.Deliveries
+	(*KeyRules)(nil),                // 207: flow.v1.KeyRules
+	(*Route)(nil),                   // 208: flow.v1.Route
+	(*MovedActor)(nil),              // 209: flow.v1.MovedActor
+	(*Deliveries)(nil),              // 210: flow.v1.Deliveries
 }
 var file_messages_peer_proto_depIdxs = []int32{
 	144, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
@@ -12302,24 +12359,25 @@ var file_messages_peer_proto_depIdxs = []int32{
 	203, // 173: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
 	205, // 174: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
 	206, // 175: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	207, // 176: flow.v1.ClassMove.route:type_name -> flow.v1.Route
-	1,   // 177: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
-	208, // 178: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
-	209, // 179: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
-	138, // 180: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
-	139, // 181: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
-	130, // 182: flow.v1.ClassMove.large:type_name -> flow.v1.LargeActor
-	140, // 183: flow.v1.ClassMove.released_to:type_name -> flow.v1.ClassMove.ReleasedToEntry
-	141, // 184: flow.v1.ClassMove.released_from:type_name -> flow.v1.ClassMove.ReleasedFromEntry
-	208, // 185: flow.v1.LargeActor.actor:type_name -> flow.v1.MovedActor
-	142, // 186: flow.v1.ShardMove.released_to:type_name -> flow.v1.ShardMove.ReleasedToEntry
-	143, // 187: flow.v1.ShardMove.released_from:type_name -> flow.v1.ShardMove.ReleasedFromEntry
-	22,  // 188: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	189, // [189:189] is the sub-list for method output_type
-	189, // [189:189] is the sub-list for method input_type
-	189, // [189:189] is the sub-list for extension type_name
-	189, // [189:189] is the sub-list for extension extendee
-	0,   // [0:189] is the sub-list for field type_name
+	207, // 176: flow.v1.ClassRoute.key:type_name -> flow.v1.KeyRules
+	208, // 177: flow.v1.ClassMove.route:type_name -> flow.v1.Route
+	1,   // 178: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
+	209, // 179: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
+	210, // 180: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
+	138, // 181: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
+	139, // 182: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
+	130, // 183: flow.v1.ClassMove.large:type_name -> flow.v1.LargeActor
+	140, // 184: flow.v1.ClassMove.released_to:type_name -> flow.v1.ClassMove.ReleasedToEntry
+	141, // 185: flow.v1.ClassMove.released_from:type_name -> flow.v1.ClassMove.ReleasedFromEntry
+	209, // 186: flow.v1.LargeActor.actor:type_name -> flow.v1.MovedActor
+	142, // 187: flow.v1.ShardMove.released_to:type_name -> flow.v1.ShardMove.ReleasedToEntry
+	143, // 188: flow.v1.ShardMove.released_from:type_name -> flow.v1.ShardMove.ReleasedFromEntry
+	22,  // 189: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	190, // [190:190] is the sub-list for method output_type
+	190, // [190:190] is the sub-list for method input_type
+	190, // [190:190] is the sub-list for extension type_name
+	190, // [190:190] is the sub-list for extension extendee
+	0,   // [0:190] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }

@@ -391,7 +391,7 @@ func TestExplainReportsACycleThroughAKeyAndAnotherShard(t *testing.T) {
 		desk := apitest.ProcessorAt("desk", "file:///repo")
 		desk.GetProcessor().Shards, desk.GetProcessor().Concurrency, desk.GetProcessor().RequestedPartition = 3, 9, 1
 		s.Create(desk)
-		for name, spec := range map[string]*messages.Socket{"book": {Per: "value", KeyConcurrency: int32(concurrency)}, "check": {}} {
+		for name, spec := range map[string]*messages.Socket{"book": {Per: "value", KeyConcurrency: int32(concurrency), Home: true}, "check": {}} {
 			spec.Processor, spec.Queue, spec.Function = "desk", "q", "hold"
 			s.Create(&messages.Object{Name: name, Kind: messages.Kind_KIND_SOCKET, Spec: &messages.Object_Socket{Socket: spec}})
 		}

@@ -15,7 +15,7 @@ const (
 	movePause = 10 * time.Millisecond // before it does
 )
 
-// Class finds the actors of a class in its processor's shards.
+// Class finds the actors of a class in its processor's shards. With a name from shard.KeysOf, it finds a socket's keys.
 type Class struct {
 	Processor *messages.Object
 	Name      string          // without the processor
@@ -33,7 +33,7 @@ func (c Class) Owners() []messages.GroupID {
 // Owner returns the partition that has an actor, unless it is moving.
 func (c Class) Owner(id string) messages.GroupID {
 	if owners := shard.Owners(c.Route); len(owners) > 0 {
-		return shard.ForActor(owners, id)
+		return shard.BucketIn(c.Route, id).Owner(owners)
 	}
 	return shard.Home(c.Processor.GetProcessor(), shard.Routing)
 }

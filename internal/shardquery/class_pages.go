@@ -186,7 +186,7 @@ func (p *shardPages) actorsByID(ids []string) (found []*messages.ActorInfo) {
 	return found
 }
 
-// Mailboxes returns a page of the mailboxes of all shards. q must name a method's socket, and no key.
+// Mailboxes returns a page of the mailboxes of all shards. q must name a socket of the class, and no key.
 func (c Class) Mailboxes(ctx context.Context, query Query, q *messages.ListMailboxesRequest) (*messages.ListMailboxesResponse, error) {
 	pages, err := c.readPages(ctx, query, &messages.QueryRequest{Query: &messages.QueryRequest_Mailboxes{Mailboxes: q}})
 	if err != nil {

@@ -42,7 +42,7 @@ type Key struct {
 	Socket string // ID
 	Route  *messages.Route
 	ID     messages.CallID // in any partition
-	Actor  *string         // for a method, the actor that the key belongs to
+	Actor  *string         // the actor or mailbox key that selects the owner, if any
 	// Probe returns the Enqueue or StartWorkflow that the key would be in a partition, without its values.
 	Probe func(messages.GroupID) proto.Message
 }
@@ -51,7 +51,7 @@ type Key struct {
 func (k *Keys) Locate(ctx context.Context, key Key) (messages.GroupID, uint32, error) {
 	bucket := shard.BucketOfKey(key.ID)
 	if key.Actor != nil {
-		bucket = shard.BucketOfActor(*key.Actor)
+		bucket = shard.BucketIn(key.Route, *key.Actor)
 	}
 	owner, version := bucket.Owner(shard.Owners(key.Route)), shard.Version(key.Route)
 	former := slices.DeleteFunc(shard.FormerOwners(key.Route, bucket), func(partition messages.GroupID) bool {
@@ -77,14 +77,22 @@ func (k *Keys) Locate(ctx context.Context, key Key) (messages.GroupID, uint32, e
 	return forgetful, shard.DuplicatesOnly, nil // it refuses the key
 }
 
-// IsNewAt reports whether a partition has certainly not accepted a key under an earlier route. The route must
-// not be nil.
-func (k *Keys) IsNewAt(ctx context.Context, key Key, partition messages.GroupID) (bool, error) {
-	if len(key.Route.Widths) < 2 || k.isNewer(key.ID, switched{key.Socket, shard.Version(key.Route), partition}) {
-		return true, nil
+// FindFormer returns the one of some partitions that has accepted a key under an earlier route, or else one that may
+// have forgotten it. It returns 0 if the key is certainly new. The route must not be nil.
+func (k *Keys) FindFormer(ctx context.Context, key Key, partitions []messages.GroupID) (forgetful messages.GroupID, _ error) {
+	for _, partition := range partitions {
+		if len(key.Route.Widths) < 2 || k.isNewer(key.ID, switched{key.Socket, shard.Version(key.Route), partition}) {
+			continue
+		}
+		answer, err := k.ask(ctx, key, partition)
+		if err != nil || answer.Known {
+			return partition, err
+		}
+		if answer.TooOld {
+			forgetful = partition
+		}
 	}
-	answer, err := k.ask(ctx, key, partition)
-	return err == nil && !answer.Known && !answer.TooOld, err
+	return forgetful, nil
 }
 
 // isNewer reports whether a key was created after all keys that a former owner has accepted.

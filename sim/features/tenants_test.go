@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/chaos"
 )
@@ -30,6 +31,7 @@ def export(tenant):
 // of them: the one that has the worker, and the one whose turn is next.
 func TestSmallTenantStartsBehindALargeOne(t *testing.T) {
 	chaos.Long(t)
+	conditions.Skip(t, conditions.RefusedByShards, conditions.Sharded)
 	backlog := 10_000
 	l, file := newLab(t, 3), filepath.Join(t.TempDir(), "starts")
 	starts, err := os.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o666)

@@ -43,7 +43,20 @@ func AnySpreads(found *messages.ListShardsResponse) bool {
 	return slices.ContainsFunc(found.GetSockets(), func(s *messages.SocketShards) bool { return s.WhyHome == "" })
 }
 
-// MoveText says how far the actors of a class have moved.
+// Moves returns the classes of a processor, and then its sockets whose keys can move.
+func Moves(found *messages.ListShardsResponse) []*messages.ClassShards {
+	return slices.Concat(found.GetClasses(), found.GetKeyedSockets())
+}
+
+// Movers returns the subject of a move, such as "class Cart", and whether "actors" or "keys" move.
+func Movers(class *messages.ClassShards) (subject, members string) {
+	if class.Socket != "" {
+		return "socket " + class.Socket, "keys"
+	}
+	return "class " + class.Class, "actors"
+}
+
+// MoveText says how far the actors of a class, or the keys of a socket, have moved.
 func MoveText(class *messages.ClassShards) string {
 	if len(class.LowSpace) > 0 {
 		return "waiting for disk space in " + Partitions(shard.Groups(class.LowSpace))
@@ -63,7 +76,7 @@ func ActorCounts(class *messages.ClassShards) string {
 	return strings.Join(counts, ", ")
 }
 
-// HeldBack returns the quoted IDs of the actors that calls keep at a former owner.
+// HeldBack returns the quoted actors or keys that calls keep at a former owner.
 func HeldBack(class *messages.ClassShards) string {
 	ids := make([]string, len(class.HeldBack))
 	for i, id := range class.HeldBack {

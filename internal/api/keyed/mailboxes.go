@@ -100,7 +100,7 @@ func checkOverride(op, subject string, socket *messages.Socket, m *messages.Conf
 	return checkKey(op, subject, "key", m.Key)
 }
 
-// socket finds a socket that has keyed mailboxes. For a method whose processor has shards, it also returns its class.
+// socket finds a socket that has keyed mailboxes. If those can be outside home, it also returns their class.
 func (s *Mailboxes) socket(ctx context.Context, op, name string) (o *messages.Object, class *shardquery.Class, err error) {
 	err = s.reads.Latest(ctx, nil, func(view kv.View, _ uint64) error {
 		var found bool
@@ -111,9 +111,10 @@ func (s *Mailboxes) socket(ctx context.Context, op, name string) (o *messages.Ob
 			return messages.Errorf(messages.Invalid, op, "socket "+o.Name, "this operation needs a function whose calls are grouped by an argument, such as a tenant ID").
 				WithHint("to queue calls separately for each value of an argument, run `flowcli update socket %s --per ARGUMENT`", o.Name)
 		}
-		if socket := o.GetSocket(); socket.Kind.Method() && shard.IsSharded(socket) {
-			class = &shardquery.Class{Route: model.Route(view, o)}
-			class.Name, _ = messages.SplitMethod(socket.Function)
+		if socket, route := o.GetSocket(), model.Route(view, o); route != nil && (socket.Kind.Method() || route.Key != nil) {
+			if class = (&shardquery.Class{Name: shard.KeysOf(o.Id), Route: route}); route.Key == nil {
+				class.Name, _ = messages.SplitMethod(socket.Function)
+			}
 			class.Processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, socket.Processor)
 		}
 		return nil
@@ -143,12 +144,19 @@ func (s *Mailboxes) page(ctx context.Context, socket *messages.Object, class *sh
 	return response.Mailboxes, err
 }
 
-// withHeldCalls completes the mailbox of an actor that has not moved yet with the calls that wait in its new
+// withHeldCalls completes the mailbox of an actor or key that has not moved yet with the calls that wait in its new
 // shard. from is the partition that has the actor. A nil mailbox is idle.
 func (s *service) withHeldCalls(ctx context.Context, class shardquery.Class, id string, from messages.GroupID, m *messages.Mailbox) (*messages.Mailbox, error) {
 	owner := class.Owner(id)
 	if class.Route == nil || from == owner {
 		return m, nil
+	}
+	if class.Route.Key != nil {
+		q := class.MoveQuery()
+		q.GetMove().ActorIds = []string{id}
+		response, err := s.query(ctx, shardquery.To(class.Processor.GetProcessor(), owner, q))
+		m.Waiting += response.GetMove().GetHeld()
+		return m, err
 	}
 	q := &messages.ActorsQuery{Processor: class.Processor.Id, Class: class.Name, ActorIds: []string{id}}
 	response, err := s.query(ctx, shardquery.To(class.Processor.GetProcessor(), owner, &messages.QueryRequest{Query: &messages.QueryRequest_Actors{Actors: q}}))

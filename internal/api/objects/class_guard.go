@@ -34,7 +34,14 @@ type newNeed struct {
 // classChanges is what a command does to the classes of processors with shards.
 type classChanges struct {
 	needs []newNeed
-	moved string // a class whose move it starts, or a processor with classes to which it adds shards
+	moved *move // one that it starts, now or once its new shards open
+}
+
+// move names a move in a refusal.
+type move struct{ op, subject string }
+
+func keyMove(socket *messages.Object) *move {
+	return &move{"move the keys of", "socket " + socket.Name}
 }
 
 // checkClasses refuses a command that needs one shard for actors that are in several, or that would start a
@@ -42,7 +49,9 @@ type classChanges struct {
 func (o *Service) checkClasses(ctx context.Context, command proto.Message, staged *messages.Manifest) error {
 	mayMove := false
 	err := o.reads.View(ctx, func(view kv.View, _ uint64) error {
-		mayMove = store.HasClassRoutes(view) || sets(command, func(o *messages.Object) bool { return o.GetProcessor().GetShards() > 1 })
+		mayMove = store.HasClassRoutes(view) || sets(command, func(o *messages.Object) bool {
+			return o.GetProcessor().GetShards() > 1 || o.GetSocket().Keyed() && store.HasShards(view)
+		})
 		return nil
 	})
 	if err != nil || !mayMove {
@@ -62,7 +71,7 @@ func (o *Service) checkClasses(ctx context.Context, command proto.Message, stage
 	if err != nil {
 		return err
 	}
-	if changes.moved != "" {
+	if changes.moved != nil {
 		if err := o.checkQuorums(ctx, changes.moved); err != nil {
 			return err
 		}
@@ -86,11 +95,23 @@ func compareClasses(before, after kv.View, command proto.Message, staged *messag
 		}
 		had, needs := model.ClassNeeds(before, was), model.ClassNeeds(after, processor)
 		addStagedNeeds(before, was, command, staged, needs)
-		for _, r := range shards.Classes(after, processor.Id) {
+		isRaised := len(shard.All(processor.GetProcessor())) > len(shard.All(was.GetProcessor()))
+		for _, r := range shards.ClassesAndKeys(after, processor.Id) {
 			earlier := model.ClassRoute(before, was, r.Class)
-			isRaised := len(shard.All(processor.GetProcessor())) > len(shard.All(was.GetProcessor()))
-			if isRaised || len(r.Unfinished) > 0 && len(r.Widths) > len(earlier.GetWidths()) {
-				changes.moved = r.Class
+			if !isRaised && (len(r.Unfinished) == 0 || len(r.Widths) <= len(earlier.GetWidths())) {
+				continue
+			}
+			if r.Key == nil {
+				changes.moved = &move{"move the actors of", "class " + r.Class}
+			} else if socket := store.Load(after, messages.Kind_KIND_SOCKET, r.Sockets[0]); socket != nil {
+				changes.moved = keyMove(socket)
+			}
+		}
+		if isRaised && changes.moved == nil { // keys get a route only when they leave home
+			for _, socket := range socketsOf(after, processor) {
+				if s := socket.GetSocket(); s.Keyed() && !s.Kind.Method() && model.WhyHome(after, socket) == "" {
+					changes.moved = keyMove(socket)
+				}
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(needs)) {
@@ -169,14 +190,14 @@ func (o *Service) checkAtHome(ctx context.Context, need newNeed) error {
 }
 
 // checkQuorums refuses a move while any partition is unavailable, because each must confirm the new route.
-func (o *Service) checkQuorums(ctx context.Context, class string) error {
+func (o *Service) checkQuorums(ctx context.Context, m *move) error {
 	info, err := o.network.Info(ctx)
 	if err != nil {
 		return err
 	}
 	for _, g := range info.Groups {
 		if g.Problem != "" {
-			return messages.Errorf(messages.Conflict, "move the actors of", "class "+class, "a move needs all partitions, but %s is unavailable: %s", messages.GroupID(g.Group).Name(), g.Problem).
+			return messages.Errorf(messages.Conflict, m.op, m.subject, "a move needs all partitions, but %s is unavailable: %s", messages.GroupID(g.Group).Name(), g.Problem).
 				WithHint("retry when `flowcli network` shows a leader for it")
 		}
 	}

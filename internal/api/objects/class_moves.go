@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -29,9 +30,27 @@ func visibleClasses(view kv.View, processor *messages.Object, seen func(*message
 	return classes, infos
 }
 
+// keysOf returns the class that stands for a socket's keys, and what the model knows of their move. The description
+// is nil if they have never left home.
+func keysOf(view kv.View, processor, socket *messages.Object) (shardquery.Class, *messages.ClassShards) {
+	r := store.KeyRoute(view, socket)
+	if r.Key == nil {
+		return shardquery.Class{}, nil
+	}
+	return shardquery.Class{Processor: processor, Name: r.Class, Route: model.Route(view, socket)}, &messages.ClassShards{Socket: socket.Name, MovingFrom: r.Unfinished}
+}
+
+// mayListMembers reports whether the caller may see the actors of a class, or the keys of a socket.
+func (o *Service) mayListMembers(ctx context.Context, class shardquery.Class) (bool, error) {
+	if socket, isKeys := shard.SocketOfKeys(class.Name); isKeys {
+		return o.guard.Permits(ctx, messagesconnect.MailboxesListProcedure, &messages.ListMailboxesRequest{Socket: socket})
+	}
+	return o.guard.Permits(ctx, messagesconnect.ActorsListProcedure, &messages.ListActorsRequest{Class: class.Processor.Id + "." + class.Name})
+}
+
 // describeMove adds what the reachable shards know about a class. A shard that does not respond gets a problem.
 func (o *Service) describeMove(ctx context.Context, class shardquery.Class, all []*messages.ShardInfo, info *messages.ClassShards) error {
-	mayList, err := o.guard.Permits(ctx, messagesconnect.ActorsListProcedure, &messages.ListActorsRequest{Class: class.Processor.Id + "." + class.Name})
+	mayList, err := o.mayListMembers(ctx, class)
 	if err != nil {
 		return err
 	}
@@ -55,6 +74,9 @@ func (o *Service) describeMove(ctx context.Context, class shardquery.Class, all 
 		if int(m.GetVersion()) == len(class.Route.GetWidths()) {
 			idle = append(idle, m.GetIdle())
 		}
+	}
+	if info.Socket != "" {
+		info.Actors = nil
 	}
 	info.LowSpace = slices.Compact(slices.Sorted(slices.Values(info.LowSpace)))
 	if slices.Sort(info.HeldBack); len(info.MovingFrom) > 0 && len(idle) > 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/shardquery"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
@@ -45,7 +46,7 @@ func (o *Service) listShards(ctx context.Context, m *messages.ListShardsRequest)
 	}
 	response := new(messages.ListShardsResponse)
 	var now *messages.Processor
-	var classes []shardquery.Class // those of response.Classes
+	var classes []shardquery.Class // those of response.Classes, and then of response.KeyedSockets
 	var sockets []string           // the IDs of response.Sockets
 	err = o.reads.Latest(ctx, nil, func(view kv.View, applied uint64) (err error) {
 		object, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, m.Processor)
@@ -55,6 +56,12 @@ func (o *Service) listShards(ctx context.Context, m *messages.ListShardsRequest)
 		now = object.GetProcessor()
 		seen := o.guard.Seen(ctx, view)
 		classes, response.Classes = visibleClasses(view, object, seen)
+		response.KeyedSockets = nil
+		for _, socket := range sortedSockets(view, object) {
+			if keys, info := keysOf(view, object, socket); info != nil && (seen == nil || seen(socket)) {
+				classes, response.KeyedSockets = append(classes, keys), append(response.KeyedSockets, info)
+			}
+		}
 		if update != nil {
 			if view, err = preview(view, applied, update); err != nil {
 				return err
@@ -62,11 +69,10 @@ func (o *Service) listShards(ctx context.Context, m *messages.ListShardsRequest)
 			object, _ = model.Get(view, object.Kind, object.Id)
 		}
 		response.Shards, response.Sockets, sockets = shardStates(now, object.GetProcessor()), nil, nil
-		all := socketsOf(view, object)
-		slices.SortFunc(all, func(a, b *messages.Object) int { return cmp.Compare(a.Name, b.Name) })
-		for _, socket := range all {
+		for _, socket := range sortedSockets(view, object) {
 			if seen == nil || seen(socket) {
-				response.Sockets = append(response.Sockets, &messages.SocketShards{Socket: socket.Name, WhyHome: model.WhyHome(view, socket)})
+				why := model.WhyHome(view, socket)
+				response.Sockets = append(response.Sockets, &messages.SocketShards{Socket: socket.Name, WhyHome: why, AwaitsRepeat: why == shards.WhyKeysWait})
 				sockets = append(sockets, socket.Id)
 			}
 		}
@@ -89,8 +95,8 @@ func (o *Service) listShards(ctx context.Context, m *messages.ListShardsRequest)
 		}
 	}
 	asking.Wait()
-	for i, class := range classes {
-		if err := o.describeMove(ctx, class, response.Shards, response.Classes[i]); err != nil {
+	for i, info := range slices.Concat(response.Classes, response.KeyedSockets) {
+		if err := o.describeMove(ctx, classes[i], response.Shards, info); err != nil {
 			return nil, err
 		}
 	}
@@ -100,6 +106,12 @@ func (o *Service) listShards(ctx context.Context, m *messages.ListShardsRequest)
 		}
 	}
 	return response, nil
+}
+
+func sortedSockets(view kv.View, processor *messages.Object) []*messages.Object {
+	all := socketsOf(view, processor)
+	slices.SortFunc(all, func(a, b *messages.Object) int { return cmp.Compare(a.Name, b.Name) })
+	return all
 }
 
 // previewedUpdate returns the command of a dry run, or nil if the request is none.

@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/protobuf/proto"
@@ -33,7 +34,7 @@ func (s *Cache) PlaceAs(ctx context.Context, to *Socket, e *messages.Enqueue, id
 	if shard.Version(to.Route) == 0 {
 		return nil
 	}
-	placed, err := s.Locate(ctx, to, idIn(to.Partition), to.ActorOf(e.Arguments), func(partition messages.GroupID) proto.Message {
+	placed, err := s.Locate(ctx, to, idIn(to.Partition), cmp.Or(to.ActorOf(e.Arguments), calls.PlacingKey(to.Route, e.Arguments)), func(partition messages.GroupID) proto.Message {
 		probe := &messages.Enqueue{Id: idIn(partition).Bytes(), Owner: e.Owner}
 		if e.Policy != nil { // an older client may have used the key for a workflow
 			probe.Policy = new(messages.StepPolicy)
@@ -55,27 +56,27 @@ func (s *Cache) ForBatch(ctx context.Context, op string, to *Socket, key, owner 
 	probe := func(partition messages.GroupID) proto.Message {
 		return &messages.Enqueue{Id: shard.Move(id, partition).Bytes(), Owner: owner}
 	}
-	if !to.IsMethod() {
+	if !to.FollowsArguments() || !to.IsMethod() && !shard.Spreads(to.Route) {
 		return s.Locate(ctx, to, id, nil, probe)
 	}
-	// Only home accepts batches of methods, and only while it owns all actors.
-	home := *to
+	// Only home accepts batches of methods or keys, and only while it owns all of them.
+	placed := *to
 	if !shard.Spreads(to.Route) {
-		home.Stamp = shard.Version(to.Route)
-		return &home, nil
+		placed.Stamp = shard.Version(to.Route)
+		return &placed, nil
 	}
 	// Clients split a refused batch, so the refusal must prove that no earlier attempt was accepted.
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	isNew, err := s.keys.IsNewAt(bounded, shardquery.Key{Socket: to.ID, Route: to.Route, ID: id, Probe: probe}, to.Partition)
+	former, err := s.keys.FindFormer(bounded, shardquery.Key{Socket: to.ID, Route: to.Route, ID: id, Probe: probe}, shard.BatchOwners(to.Route))
 	if err != nil {
 		return nil, err
 	}
-	if isNew {
-		return nil, shard.BatchRefused(op, to.Name)
+	if former == 0 {
+		return nil, shard.BatchRefused(op, to.Name, to.Route)
 	}
-	home.Stamp = shard.DuplicatesOnly
-	return &home, nil
+	placed.Partition, placed.Stamp = former, shard.DuplicatesOnly
+	return &placed, nil
 }
 
 // Locate returns the socket with the partition and the stamp for any command with a key. shardquery.Key describes
@@ -93,6 +94,9 @@ func (s *Cache) Locate(ctx context.Context, to *Socket, id messages.CallID, acto
 
 // IsMethod reports whether the socket's function is a method of an actor.
 func (s *Socket) IsMethod() bool { return s.isMethod }
+
+// FollowsArguments reports whether a call's actor or mailbox key selects its shard.
+func (s *Socket) FollowsArguments() bool { return s.isMethod || shard.ByKey(s.Route) }
 
 // ActorOf returns the actor that a call's arguments name, or nil if the socket is not a method. A call without
 // a valid ID fails in any shard.
@@ -117,10 +121,19 @@ func (s *Socket) ForChild(processor string, parent messages.CallID, number uint3
 	if !shard.Spreads(s.Route) {
 		return s.Partition
 	}
-	if s.isMethod { // one shard relays all of a workflow's methods, so each actor gets them in order
+	if s.FollowsArguments() { // one shard relays all such steps of a workflow, so each actor or key gets them in order
 		number = 0
 	}
 	return shard.ForChild(s.Route, processor == s.processor, parent, number)
+}
+
+// ForRequest is like ForChild for a request of running code. A partition that has the route of the socket's keys
+// ignores the result. Until then, it must send to home, where the keys still are.
+func (s *Socket) ForRequest(processor string, parent messages.CallID, number uint32) messages.GroupID {
+	if shard.ByKey(s.Route) {
+		return s.Partition
+	}
+	return s.ForChild(processor, parent, number)
 }
 
 // Processor returns the ID of the socket's processor.

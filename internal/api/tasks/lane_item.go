@@ -18,7 +18,7 @@ type Item struct {
 	op, subject string
 	group       messages.GroupID
 	spread      bool             // other items of its lane can go to other shards
-	route       uint32           // for a method, the version of the route that has selected the group
+	route       uint32           // for a method or a key, the version of the route that has selected the group
 	parcel      *messages.Parcel // nil if the item cannot share a command
 
 	// submit sends the item in a command of its own, with its uploads and retries.
@@ -52,9 +52,9 @@ func (t *Service) PrepareRun(ctx context.Context, header http.Header, m *message
 	return item, item.pack(s.enqueue)
 }
 
-// classRoute returns the version of a method's route, or 0 for another socket.
+// classRoute returns the version of the route of a class or of a socket's keys, or 0 for another socket.
 func classRoute(to *target.Socket) uint32 {
-	if !to.IsMethod() {
+	if !to.FollowsArguments() {
 		return 0
 	}
 	return shard.Version(to.Route)
@@ -86,7 +86,7 @@ func (t *Service) PrepareBatch(ctx context.Context, header http.Header, m *messa
 		response, err := t.submitBatch(ctx, m, build)
 		return Outcome{ID: response.GetFirst(), Duplicate: response.GetDuplicate(), Err: err}
 	}
-	if s.large() || to.IsMethod() && item.spread { // no later call may be stored before home has confirmed a repeated batch
+	if s.large() || to.FollowsArguments() && item.spread { // no later call may be stored before home has confirmed a repeated batch
 		return item, nil
 	}
 	return item, item.pack(s.batch)

@@ -134,7 +134,7 @@ func (t *Service) resolveCall(ctx context.Context, from Requester, r *messages.R
 			return err
 		}
 	}
-	r.Socket, r.Name, r.Partition = to.ID, to.Name, uint32(to.ForChild(from.Processor, from.Call, r.Number))
+	r.Socket, r.Name, r.Partition = to.ID, to.Name, uint32(to.ForRequest(from.Processor, from.Call, r.Number))
 	return nil
 }
 

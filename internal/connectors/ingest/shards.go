@@ -54,8 +54,8 @@ func (s *stream) place(ctx context.Context, items []*messages.IngestItem) (place
 	return placed, lookups.Wait()
 }
 
-// routed returns the sockets of some items by name. A method has the route that the source's partition knows,
-// because that partition's marker must follow all items of an earlier route.
+// routed returns the sockets of some items by name. A method or a socket with keys has the route that the source's
+// partition knows, because that partition's marker must follow all items of an earlier route.
 func (s *stream) routed(items []*messages.IngestItem) (map[string]*destination, error) {
 	sockets := map[string]*destination{}
 	for _, item := range items {
@@ -64,7 +64,7 @@ func (s *stream) routed(items []*messages.IngestItem) (map[string]*destination, 
 		}
 		to := *s.plan.sockets[item.Name]
 		sockets[item.Name] = &to
-		if !to.IsMethod() {
+		if !to.IsMethod() && to.route.GetKey() == nil {
 			continue
 		}
 		published := shard.Version(to.route)
@@ -78,10 +78,10 @@ func (s *stream) routed(items []*messages.IngestItem) (map[string]*destination, 
 	return sockets, nil
 }
 
-// actorOf returns the actor that a call's arguments name, or nil if the destination is not a method.
+// actorOf returns the actor or the mailbox key that selects a call's owner, or nil if neither does.
 func (d *destination) actorOf(args *messages.Arguments) *string {
 	if !d.IsMethod() {
-		return nil
+		return calls.PlacingKey(d.route, args)
 	}
 	id, _ := calls.ActorID(args) // a call without a valid ID becomes a dead letter in any shard
 	return &id
@@ -90,18 +90,18 @@ func (d *destination) actorOf(args *messages.Arguments) *string {
 // bucketOf returns the bucket of an item with one call.
 func (d *destination) bucketOf(item *messages.IngestItem) shard.Bucket {
 	if actor := d.actorOf(item.Call.Arguments); actor != nil {
-		return shard.BucketOfActor(*actor)
+		return shard.BucketIn(d.route, *actor)
 	}
 	return shard.BucketOfKey(sources.RoutingID(item))
 }
 
-// split returns one batch for each shard that gets calls of a batch. Only a method's calls can have several.
+// split returns one batch for each shard that gets calls of a batch. Only actors and keys can select several.
 func (d *destination) split(item *messages.IngestItem) (parts []*messages.IngestItem) {
 	owners, b := shard.Owners(d.route), item.Batch
 	owner, byOwner := shard.ForKey(owners, sources.RoutingID(item)), map[messages.GroupID]*messages.EnqueueBatch{}
 	for _, args := range b.Arguments {
 		if actor := d.actorOf(args); actor != nil {
-			owner = shard.ForActor(owners, *actor)
+			owner = shard.BucketIn(d.route, *actor).Owner(owners)
 		}
 		if byOwner[owner] == nil {
 			part := &messages.IngestItem{Name: item.Name, Origin: item.Origin, PossibleDuplicate: item.PossibleDuplicate,

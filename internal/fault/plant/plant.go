@@ -210,6 +210,7 @@ const (
 	ExportOfHomeAlone   Bug = "export-of-home-alone"   // an export reads only the first shard of a class
 	ActorLeavesWithCall Bug = "actor-leaves-with-call" // an actor is sent although it has an open call
 	KeyLookupSkipped    Bug = "key-lookup-skipped"     // a key goes to its new owner, although a former one has accepted it
+	KeyForgetsRunning   Bug = "key-forgets-running"    // a mailbox key moves without the number of its running calls
 )
 
 // Bugs in stored metrics.

@@ -45,7 +45,7 @@ func actorOf(view kv.View, request *messages.QueryRequest) (_ move.Name, id stri
 	case *messages.QueryRequest_Map:
 		return classOf(q.Map), q.Map.GetActorId(), !isOfMethod(q.Map)
 	case *messages.QueryRequest_Mailboxes:
-		if k, ok := socket.Load(view, q.Mailboxes.GetSocket(), nil); ok && k.Class != 0 && q.Mailboxes.Key != nil {
+		if k, ok := socket.Load(view, q.Mailboxes.GetSocket(), nil); ok && (k.Class != 0 || k.Config.Route != nil) && q.Mailboxes.Key != nil {
 			return move.ClassOf(k), *q.Mailboxes.Key, true
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/mailboxes"
 	"github.com/elasticcode/flow/internal/state/model/secrets"
 	"github.com/elasticcode/flow/internal/state/model/servers"
+	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/storage"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
@@ -82,6 +83,9 @@ func (c *change) RaiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	skippedTicks := o.GetNetwork().FeatureLevel < messages.Level080
 	o.GetNetwork().FeatureLevel = m.Level
 	c.Save(o)
+	if skippedTicks && m.Level >= messages.Level080 {
+		shards.KeepKeysAtHome(c)
+	}
 	if skippedTicks {
 		c.skipEarlierTicks()
 	}

@@ -57,7 +57,7 @@ func ClassRoute(view kv.View, processor *messages.Object, class string) *message
 		return nil
 	}
 	r := store.ReadRecord(view, store.ClassRouteKey(processor.Id, class), new(messages.ClassRoute))
-	return &messages.Route{Partitions: processor.GetProcessor().ShardPartitions, Widths: r.Widths}
+	return &messages.Route{Partitions: processor.GetProcessor().ShardPartitions, Widths: r.Widths, Key: r.Key, KeySince: r.KeySince}
 }
 
 // UnconstrainedClasses implements apps.Context.

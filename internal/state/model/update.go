@@ -99,6 +99,7 @@ func (c *change) UpdateObject(op string, o *messages.Object, m *messages.Update)
 		apps.AdoptSockets(c, o, fresh, m)
 		apps.ForceManifest(c, fresh, m)
 		shards.Raise(c, fresh.Id)
+		shards.SpreadKeys(c, fresh.Id, m.Fields)
 	case messages.Kind_KIND_NODE, messages.Kind_KIND_SCHEDULER:
 		c.Save(fresh)
 		c.Place()

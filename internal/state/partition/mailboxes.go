@@ -54,6 +54,9 @@ func Mailboxes(view kv.View, q *messages.ListMailboxesRequest) (*messages.ListMa
 		return nil, err
 	}
 	for key := range keyed.In(view, scope, after) {
+		if key.Left != 0 { // its owner counts these calls
+			continue
+		}
 		if n := len(page.Mailboxes); n == pageSize(q.Rows) {
 			page.NextPageToken = shard.KeyToken(page.Mailboxes[n-1].Key)
 			break
@@ -64,7 +67,7 @@ func Mailboxes(view kv.View, q *messages.ListMailboxesRequest) (*messages.ListMa
 }
 
 func describeKey(view kv.View, key *keyed.Key, rules *messages.KeyRules) *messages.Mailbox {
-	m := &messages.Mailbox{Key: key.Name, Waiting: int64(key.Waiting), Running: int64(key.Permits), Concurrency: int32(key.Limit(rules)),
+	m := &messages.Mailbox{Key: key.Name, Waiting: int64(key.Waiting), Running: int64(key.Running()), Concurrency: int32(key.Limit(rules)),
 		Rate: key.RateText(rules), Paused: key.Paused, Overridden: key.Concurrency != nil || key.Rate != nil, CachedUntil: key.CachedUntil}
 	for _, seq := range key.Holders {
 		m.Holders = append(m.Holders, idAt(view, seq))
@@ -108,6 +111,9 @@ func (w *waits) held(rec *call.Record) *messages.Explanation {
 	case messages.Hold_HOLD_MOVING:
 		if rec.Reminder {
 			return because(why, Moving, "the reminder waits until actor %q has moved", rec.MailboxKey)
+		}
+		if !keyed.Of(rec.Call).IsActor() {
+			return because(why, Moving, "key %q is moving to this shard", rec.MailboxKey)
 		}
 		return because(why, Moving, "actor %q is moving to this shard", rec.MailboxKey)
 	case messages.Hold_HOLD_RELAYED:

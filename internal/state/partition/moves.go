@@ -33,6 +33,11 @@ func DescribeMove(view kv.View, q *messages.MoveQuery, now int64) *messages.Shar
 		m = MoveOf(view, name)
 		m.Idle = time.UnixMicro(now).Sub(time.UnixMicro(min(c.Advanced, now))).Milliseconds()
 		m.ReleasedTo, m.ReleasedFrom, m.LowSpace = c.ReleasedTo, c.ReleasedFrom, moves.WaitsForSpace(view, c)
+		for _, id := range q.ActorIds {
+			if name.IsKeys() {
+				m.Held += int64(len(name.Held(view, id, maxTransits)))
+			}
+		}
 		for _, id := range c.InTransit(view, nil, maxTransits) {
 			if t := c.Transit(view, id); t.Leaves != 0 && t.ReportedBusy != 0 && !t.Frozen && len(m.Busy) < maxBusy {
 				m.Busy = append(m.Busy, id)

@@ -1,7 +1,10 @@
 package scenario
 
 import (
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/scenario/script"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -28,5 +31,25 @@ func overrideKey(w *world, l *script.Line) {
 	}
 	m := &messages.ConfigureKey{Socket: o.Id, Key: l.Words[1]}
 	w.setFields(m, l.Rest)
+	if route := model.Route(w.model(), o); route.GetKey() != nil {
+		g = w.holderOf(o, route, m.Key)
+	}
 	w.request(g, m)
+}
+
+// holderOf returns the partition that can change a mailbox key, or its owner if the API would wait for its move.
+func (w *world) holderOf(socket *messages.Object, route *messages.Route, key string) *group {
+	name := move.Name{Processor: socket.GetSocket().Processor, Class: shard.KeysOf(socket.Id)}
+	owner := w.groups[shard.BucketIn(route, key).Owner(shard.Owners(route))]
+	g := owner
+	for range w.groups {
+		refusal := move.Elsewhere(g.state, name, key, true, false)
+		if refusal == nil {
+			return g
+		}
+		if to, hasMoved := shard.MovedTo(refusal); hasMoved {
+			g = w.groups[to]
+		}
+	}
+	return owner
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/shardquery"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/shards"
+	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/shard"
@@ -26,7 +27,7 @@ func (w *world) locate(socket *messages.Object, key string, args *messages.Argum
 		answer, err := partition.FormerOwner(w.groups[q.Group].state, messages.GroupID(q.Group), q.GetFormerOwner(), w.now)
 		return &messages.QueryResponse{FormerOwner: answer}, err
 	})
-	var actor *string
+	actor := calls.PlacingKey(route, args)
 	if id, ok := calls.ActorID(args); ok && socket.GetSocket().Kind.Method() {
 		actor = &id
 	}
@@ -49,7 +50,7 @@ func (w *world) locate(socket *messages.Object, key string, args *messages.Argum
 
 // childPartition returns the partition for a call that an attempt sends, as a node resolves it.
 func (w *world) childPartition(parent *messages.Start, socket *messages.Object, number int) uint32 {
-	if route := model.Route(w.model(), socket); shard.Spreads(route) {
+	if route := model.Route(w.model(), socket); shard.Spreads(route) && !shard.ByKey(route) {
 		return uint32(shard.ForChild(route, socket.GetSocket().Processor == parent.Processor, messages.CallIDFrom(parent.Call), uint32(number)))
 	}
 	return uint32(shard.Home(socket.GetSocket(), shard.Routing))
@@ -77,7 +78,10 @@ func routeFacts(w *world) (facts []fact) {
 				text += ", because " + why
 			}
 		}
-		if o.GetSocket().Kind.Method() && shards.IsMoving(w.model(), o.GetSocket().Processor) {
+		if shard.Spreads(route) && shard.ByKey(route) {
+			text += " by key"
+		}
+		if o.GetSocket().Kind.Method() && shards.IsMoving(w.model(), o.GetSocket().Processor) || len(store.KeyRoute(w.model(), o).Unfinished) > 0 {
 			text += ", moving"
 		}
 		facts = append(facts, fact{subject: "route of " + o.Name, text: text})

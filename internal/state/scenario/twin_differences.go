@@ -25,6 +25,7 @@ var explanations = map[string]func(*mismatch) bool{
 	},
 	"escapes":   func(m *mismatch) bool { return m.twin.hasEscapedCalls() },
 	"reminders": func(m *mismatch) bool { return matches(m.extra, `: cancelled`) && m.twin.hasMovedReminder() },
+	"reads":     func(m *mismatch) bool { return matches(m.extra, `waits for actor`) && m.twin.hasReadBeforeMove() },
 	"clocks":    func(m *mismatch) bool { return matches(m.extra, `with \[event `) && m.twin.hasTiedBackfill() },
 	"deadlocks": func(m *mismatch) bool {
 		return matches(m.missing, `failed, deadlock`) && m.twin.hasOpenCallsInTwoShards()
@@ -101,6 +102,17 @@ func (w *world) hasMovedReminder() bool {
 	return slices.ContainsFunc(reminders, func(old *messages.Call) bool {
 		return old.State == messages.CallState_CANCELLED && slices.ContainsFunc(reminders, func(c *messages.Call) bool {
 			return c.Socket == old.Socket && c.MailboxKey == old.MailboxKey && partitionOf(c) != partitionOf(old)
+		})
+	})
+}
+
+// hasReadBeforeMove reports whether a call waits for an actor whose former owner still runs a read-only method.
+func (w *world) hasReadBeforeMove() bool {
+	all := w.calls()
+	return slices.ContainsFunc(all, func(read *messages.Call) bool {
+		isRead := read.State == messages.CallState_RUNNING && read.Kind == messages.FunctionKind_FUNCTION_READONLY_METHOD
+		return isRead && slices.ContainsFunc(all, func(c *messages.Call) bool {
+			return c.Held == messages.Hold_HOLD_MOVING && c.MailboxKey == read.MailboxKey && partitionOf(c) != partitionOf(read)
 		})
 	})
 }

@@ -21,6 +21,8 @@ var (
 	nodes  = regexp.MustCompile(`(running) on \w+| on node \w+`)
 	// The call that keeps an actor busy can be at its former owner.
 	waitsForActor = regexp.MustCompile(`actor (".*") is (?:busy with call \S+|moving to this shard)`)
+	// So can the calls and the overrides that keep a key from starting another.
+	waitsForKey = regexp.MustCompile(`key (".*") is (?:at its concurrency limit of \d+|paused|rate limited to .*|moving to this shard)`)
 )
 
 func placeless(watch func(*world) []fact) func(*world) []fact {
@@ -58,7 +60,8 @@ func listedCallFacts(w *world) (facts []fact) {
 				script.Fatalf("%s is listed twice", name)
 			}
 			listed[name] = true
-			facts = append(facts, fact{subject: name, text: waitsForActor.ReplaceAllString(nodes.ReplaceAllString(w.describeCall(c), "$1"), "waits for actor $1"), intro: describeOrigin(c) + ", "})
+			text := waitsForActor.ReplaceAllString(nodes.ReplaceAllString(w.describeCall(c), "$1"), "waits for actor $1")
+			facts = append(facts, fact{subject: name, text: waitsForKey.ReplaceAllString(text, "waits for key $1"), intro: describeOrigin(c) + ", "})
 			if follower := stored[messages.CallIDFrom(c.RelayOf)]; follower != nil && c.Finished != 0 && follower.State != c.State {
 				script.Fatalf("%s is %v, but its relayed call is %v", name, c.State, follower.State)
 			}

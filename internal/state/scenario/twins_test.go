@@ -41,6 +41,7 @@ var examples = map[string]example{
 	"settings":  {0, `deploy shop partition=1; task resize; update processor shop concurrency=2`},
 	"escapes":   {0, `deploy shop partition=1; task resize; submit resize as=i delay=1s; submit resize as=f delay=1s; update socket resize ordered; advance 2s`},
 	"reminders": {3, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; finish a; state {"n":1}; remind add after=1h; advance 1s`},
+	"reads":     {2, `deploy shop partition=1; method Cart.add; method Cart.total readonly; submit Cart.total as=r args=ben; submit Cart.add as=a args=ben`},
 	"clocks":    {2, `deploy shop partition=1; durable fulfil; send-match fulfil paid m as=x; submit fulfil as=order; suspend order; await paid match=m`},
 	"deadlocks": {0, `deploy shop partition=1; method Cart.checkout durable; method Cart.add; submit Cart.checkout as=a args=ben;
 		submit Cart.checkout as=b args=ann; suspend a; call Cart.add blocks args=ann; suspend b; call Cart.add blocks args=ben; advance 5s`},

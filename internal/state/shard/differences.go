@@ -18,7 +18,7 @@ type Difference struct {
 // fail if an entry no longer occurs. Their test also writes this list into the manual.
 var Differences = []Difference{
 	{Name: "order", Subject: "Order and priorities of calls that wait for a slot",
-		Text: "They hold within each shard, and so does the order in which a [sink](../guides/sinks.md) exports calls. " +
+		Text: "They hold within each shard. So do the turns of mailbox keys, and the order in which a [sink](../guides/sinks.md) exports calls. " +
 			"A free slot can take a tenth of a second to reach another shard."},
 	{Name: "placeholders", Subject: "Failed calls that feed a [gate](../guides/data-flow.md#join-inputs-with-a-gate)",
 		Text: "A failed call's placeholder waits only for the older calls of its own shard."},
@@ -26,15 +26,19 @@ var Differences = []Difference{
 		Text: "Limits such as `--keep-calls` apply to each shard, so three shards keep three times as many calls. " +
 			"One shard can keep an answer longer than another."},
 	{Name: "keys", Subject: "[Idempotency keys](../guides/idempotency.md#send-a-call-only-once)",
-		Text: "If you reuse a key for another actor or socket, it can create a second call instead of failing."},
-	{Name: "batches", Subject: "Batches of methods",
-		Text: "The API method `Tasks/SubmitBatch` fails with `INVALID` for a class that is spread. The SDKs then send the calls one by one."},
+		Text: "If you reuse a key for another actor, mailbox key or socket, it can create a second call instead of failing."},
+	{Name: "moving keys", Subject: "A mailbox key that [moves](#how-keys-move)", Test: "TestAMovingKeyHasAQueueOnEachSide",
+		Text: "Its former and its new owner each apply priorities, `max_waiting` and the rate of retries to their own calls."},
+	{Name: "batches", Subject: "Batches for actors or mailbox keys",
+		Text: "The API method `Tasks/SubmitBatch` fails with `INVALID` if they are spread. The SDKs then send the calls one by one."},
 	{Name: "settings", Subject: "`-w`, `concurrency` and the processor's `--rate-limit`",
 		Text: "Flow refuses a limit below the number of shards, and a rate limit for the whole processor."},
 	{Name: "escapes", Subject: "A new [setting that needs one shard](#add-a-setting-that-needs-one-shard)",
 		Text: "It does not apply to the unfinished calls in other shards."},
 	{Name: "reminders", Subject: "Reminders of an actor that moves",
 		Text: "Lists show a cancelled call for each reminder, and the new call that replaces it."},
+	{Name: "reads", Subject: "A read-only method that runs when its actor moves",
+		Text: "The actor's other methods wait until it has ended."},
 	{Name: "clocks", Subject: "[Answers with a match](../reference/events.md#shards)",
 		Text: "A shard that is new, or was unreachable, compares clocks to decide whether an answer came before a call."},
 	{Name: "sent answers", Subject: "An answer that a durable function or an actor sends", Test: "TestAFunctionsAnswerCanReachALaterCall",

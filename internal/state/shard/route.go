@@ -92,15 +92,22 @@ func ForChild(r *messages.Route, sameProcessor bool, parent messages.CallID, num
 	return ForKey(Owners(r), messages.StepID(parent, number, 0, 0))
 }
 
-// FormerOwners returns the other partitions that have owned a bucket.
+// FormerOwners returns the other partitions that have owned a bucket. Under an earlier rule for keys, its calls can
+// have had any bucket.
 func FormerOwners(r *messages.Route, b Bucket) (former []messages.GroupID) {
 	if len(r.GetWidths()) < 2 {
 		return nil
 	}
 	current := b.Owner(Owners(r))
-	for _, width := range r.Widths {
-		if owner := b.Owner(r.Partitions[:width]); owner != current && !slices.Contains(former, owner) {
-			former = append(former, owner)
+	for i, width := range r.Widths {
+		owners := []messages.GroupID{b.Owner(r.Partitions[:width])}
+		if i < int(r.KeySince) {
+			owners = Groups(r.Partitions[:width])
+		}
+		for _, owner := range owners {
+			if owner != current && !slices.Contains(former, owner) {
+				former = append(former, owner)
+			}
 		}
 	}
 	return former

@@ -3,7 +3,7 @@
 // A shard is a processor's part in one partition, and its original partition is its home. All shards
 // have the same sockets, with the same IDs. A socket's route says which shards own its new calls: all of
 // them if the socket is spread, and otherwise only home. The methods of a class share one route, in which
-// an actor's ID selects the owner.
+// an actor's ID selects the owner. For a socket with per or cache, the call's mailbox key does.
 //
 // Code that reads only home would silently miss calls. So only this package reads the field Partition of
 // a processor or socket. Other code must choose between [All] and [Home].
@@ -58,7 +58,7 @@ type Reason int
 
 // These are the valid reasons to ignore the other shards.
 const (
-	Keys         Reason = iota + 1 // sockets with keys, gates or an order stay at home
+	Keys         Reason = iota + 1 // gates stay at home, and so do the keys of a route without the field Key
 	SharedLimits                   // so do sockets with a shared limit
 	Schedules                      // ticks are delivered to home
 	Queues                         // so are published messages

@@ -2061,6 +2061,7 @@ export interface ListShardsResponse {
   shards?: ShardInfo[];
   sockets?: SocketShards[];
   classes?: ClassShards[];
+  keyedSockets?: ClassShards[];
 }
 
 export interface ShardInfo {
@@ -2079,6 +2080,7 @@ export interface SocketShards {
   socket?: string;
   whyHome?: string;
   openElsewhere?: string;
+  awaitsRepeat?: boolean;
 }
 
 export interface ClassShards {
@@ -2088,6 +2090,7 @@ export interface ClassShards {
   heldBack?: string[];
   idle?: string;
   lowSpace?: number[];
+  socket?: string;
 }
 
 export interface GetHistoryRequest {

@@ -25,8 +25,8 @@ const (
 	shardPoll        = 100 * time.Millisecond
 )
 
-// AwaitShards waits until all shards of a processor are open and its actors have moved. It prints which
-// sockets stay at home, and returns the processor as it is then.
+// AwaitShards waits until all shards of a processor are open and its actors and keys have moved. It prints
+// which sockets stay at home, and returns the processor as it is then.
 func AwaitShards(ctx context.Context, c *cli.CLI, net *client.Client, o *messages.Object) (*messages.Object, error) {
 	if !shard.IsSharded(o.GetProcessor()) {
 		return o, nil
@@ -60,10 +60,10 @@ func AwaitShards(ctx context.Context, c *cli.CLI, net *client.Client, o *message
 	return o, awaitMoves(ctx, c, net, o.Id, found)
 }
 
-// AwaitClass waits until the actors of a socket's class have moved. It does nothing unless the socket is a method.
+// AwaitClass waits until a socket's keys, or the actors of its class, have moved.
 func AwaitClass(ctx context.Context, c *cli.CLI, net *client.Client, o *messages.Object) error {
 	s := o.GetSocket()
-	if !s.GetKind().Method() || !shard.IsSharded(s) {
+	if !s.GetKind().Method() && !s.Keyed() || !shard.IsSharded(s) {
 		return nil
 	}
 	return awaitMoves(ctx, c, net, s.Processor, listShards(ctx, c, net, s.Processor))
@@ -73,22 +73,27 @@ func AwaitClass(ctx context.Context, c *cli.CLI, net *client.Client, o *messages
 // back. found is the latest description, or nil if it is unknown. It fails if a move does not advance.
 func awaitMoves(ctx context.Context, c *cli.CLI, net *client.Client, processor string, found *messages.ListShardsResponse) (err error) {
 	isMoving := func(class *messages.ClassShards) bool { return len(class.MovingFrom) > 0 }
-	for printed, answered := time.Now(), time.Now(); slices.ContainsFunc(found.GetClasses(), isMoving); {
+	for printed, answered := time.Now(), time.Now(); slices.ContainsFunc(view.Moves(found), isMoving); {
 		if len(view.UnreachableShards(found)) == 0 {
 			answered = time.Now()
 		}
 		isDue := time.Since(printed) > progressInterval
-		for _, class := range found.Classes {
+		for _, class := range view.Moves(found) {
+			subject, members := view.Movers(class)
 			if len(class.LowSpace) > 0 {
-				return messages.Errorf(messages.Exhausted, "move the actors of", "class "+class.Class, "the move is %s, and will continue in the background", view.MoveText(class)).
+				return messages.Errorf(messages.Exhausted, "move the "+members+" of", subject, "the move is %s, and will continue in the background", view.MoveText(class)).
 					WithHint("to see which disks are low on space, run: flowcli doctor")
 			}
 			if view.IsStuck(class) || isMoving(class) && time.Since(answered) > shardTimeout {
-				return messages.Errorf(messages.Deadline, "move the actors of", "class "+class.Class, "the move has been stopped or had an unreachable shard for %v, and will continue in the background", shardTimeout).
+				return messages.Errorf(messages.Deadline, "move the "+members+" of", subject, "the move has been stopped or had an unreachable shard for %v, and will continue in the background", shardTimeout).
 					WithHint("it needs a quorum in every partition; to see which one lacks it, run: flowcli network")
 			}
 			if isDue && isMoving(class) {
-				c.Notef("class %s: %s; actors in each shard: %s", class.Class, view.MoveText(class), view.ActorCounts(class))
+				if class.Socket != "" {
+					c.Notef("%s: its keys are %s", subject, view.MoveText(class))
+				} else {
+					c.Notef("%s: %s; actors in each shard: %s", subject, view.MoveText(class), view.ActorCounts(class))
+				}
 				printed = time.Now()
 			}
 		}
@@ -105,6 +110,11 @@ func awaitMoves(ctx context.Context, c *cli.CLI, net *client.Client, processor s
 		c.Notef("class %s: actors in each shard: %s", class.Class, view.ActorCounts(class))
 		if len(class.HeldBack) > 0 {
 			c.Notef("class %s: these actors move when their unfinished calls have ended: %s", class.Class, view.HeldBack(class))
+		}
+	}
+	for _, keys := range found.GetKeyedSockets() {
+		if len(keys.HeldBack) > 0 {
+			c.Notef("socket %s: these keys move when their calls have ended, or their cached results have expired: %s", keys.Socket, view.HeldBack(keys))
 		}
 	}
 	return nil

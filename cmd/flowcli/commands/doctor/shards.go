@@ -41,19 +41,28 @@ func examineShardsInOutage(ctx context.Context, network *client.Client, info *me
 	return slices.Concat(examineUnopenedShards(listed.GetObjects()), examineMoves(listed.GetObjects(), listerOf(ctx, network)), examineCeilings(info, nil, nil))
 }
 
-// examineMoves reports the classes whose move waits for disk space or does not advance.
+// examineMoves reports the moves that wait for disk space, do not advance or have not been started.
 func examineMoves(processors []*messages.Object, list shardLister) (findings []Finding) {
 	for _, o := range processors {
 		if !shard.IsSharded(o.GetProcessor()) {
 			continue
 		}
-		for _, class := range list(o).GetClasses() {
+		found := list(o)
+		if i := slices.IndexFunc(found.GetSockets(), (*messages.SocketShards).GetAwaitsRepeat); i >= 0 {
+			findings = append(findings, Finding{"processor " + o.Name, Warn, "sockets with per or cache, such as " + found.Sockets[i].Socket + ", can now use all shards, but are still at home",
+				fmt.Sprintf("to spread their keys, run: flowcli update processor %s --shards %d", o.Name, len(shard.All(o.GetProcessor())))})
+		}
+		for _, class := range view.Moves(found) {
+			subject, members := view.Movers(class)
+			if class.Socket == "" {
+				subject = "class " + o.Name + "." + class.Class
+			}
 			if len(class.LowSpace) > 0 {
-				findings = append(findings, Finding{"class " + o.Name + "." + class.Class, Warn, "the move of its actors is " + view.MoveText(class),
+				findings = append(findings, Finding{subject, Warn, "the move of its actors is " + view.MoveText(class),
 					"free space on the servers that store it, and the move continues; to see them, run: flowcli ls shards " + o.Name})
 			} else if view.IsStuck(class) {
-				findings = append(findings, Finding{"class " + o.Name + "." + class.Class, Warn,
-					fmt.Sprintf("its actors are %s, but the move has not advanced for %d seconds, so their calls wait", view.MoveText(class), class.Idle/1000),
+				findings = append(findings, Finding{subject, Warn,
+					fmt.Sprintf("its %s are %s, but the move has not advanced for %d seconds, so their calls wait", members, view.MoveText(class), class.Idle/1000),
 					"a move needs a quorum in every partition; to see which one lacks it, run: flowcli network"})
 			}
 		}

@@ -82,3 +82,17 @@ func TestOnlyAMoveThatDoesNotAdvanceIsReported(t *testing.T) {
 		t.Errorf("got %v, want only: %s", findings, want)
 	}
 }
+
+func TestKeysThatCanSpreadOrHaveStoppedMovingAreReported(t *testing.T) {
+	shop := &messages.Object{Name: "shop", Spec: &messages.Object_Processor{Processor: &messages.Processor{ShardPartitions: []uint32{1, 2, 3}}}}
+	findings := examineMoves([]*messages.Object{shop}, func(*messages.Object) *messages.ListShardsResponse {
+		return &messages.ListShardsResponse{
+			Sockets:      []*messages.SocketShards{{Socket: "shop.mail", WhyHome: "it is ordered"}, {Socket: "shop.export", WhyHome: "of its age", AwaitsRepeat: true}},
+			KeyedSockets: []*messages.ClassShards{{Socket: "shop.done"}, {Socket: "shop.book", MovingFrom: []uint32{1}, Idle: 90_000}},
+		}
+	})
+	if len(findings) != 2 || !strings.Contains(findings[0].Details, "shop.export") || !strings.HasSuffix(findings[0].Fix, "flowcli update processor shop --shards 3") ||
+		!strings.Contains(findings[1].Details, "its keys are moving from partition 1") {
+		t.Errorf("got %v, want the advice to repeat --shards, and the stopped move", findings)
+	}
+}

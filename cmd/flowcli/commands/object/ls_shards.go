@@ -3,6 +3,7 @@ package object
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -72,14 +73,7 @@ func listShards(ctx context.Context, c *cli.CLI, request *messages.ListShardsReq
 			sockets = append(sockets, view.MessageDocument(s.ProtoReflect()))
 		}
 		all := document.Object{{Name: "shards", Value: shards}, {Name: "sockets", Value: sockets}}
-		var classes []document.Object
-		for _, class := range found.Classes {
-			classes = append(classes, view.MessageDocument(class.ProtoReflect()))
-		}
-		if len(classes) > 0 {
-			all = append(all, document.Object{{Name: "classes", Value: classes}}...)
-		}
-		return c.WriteRows(all)
+		return c.WriteRows(slices.Concat(all, movesField("classes", found.Classes), movesField("keyed_sockets", found.KeyedSockets)))
 	}
 	var shards, sockets [][]string
 	for _, s := range found.Shards {
@@ -97,7 +91,10 @@ func listShards(ctx context.Context, c *cli.CLI, request *messages.ListShardsReq
 		sockets = append(sockets, []string{s.Socket, calls, strconv.FormatInt(s.OpenElsewhere, 10)})
 	}
 	c.WriteTitle("Sockets")
-	if err := c.WriteTable([]string{"Socket", "New calls", "Open outside home"}, sockets); err != nil || len(found.Classes) == 0 {
+	if err := c.WriteTable([]string{"Socket", "New calls", "Open outside home"}, sockets); err != nil {
+		return err
+	}
+	if err := writeKeyMoves(c, found.KeyedSockets); err != nil || len(found.Classes) == 0 {
 		return err
 	}
 	var classes [][]string
@@ -106,6 +103,30 @@ func listShards(ctx context.Context, c *cli.CLI, request *messages.ListShardsReq
 	}
 	c.WriteTitle("Classes")
 	return c.WriteTable([]string{"Class", "Actors in each shard", "Move", "Held back"}, classes)
+}
+
+// movesField returns a field with some moves, or nothing if there are none.
+func movesField(name string, moves []*messages.ClassShards) document.Object {
+	if len(moves) == 0 {
+		return nil
+	}
+	var all []document.Object
+	for _, m := range moves {
+		all = append(all, view.MessageDocument(m.ProtoReflect()))
+	}
+	return document.Object{{Name: name, Value: all}}
+}
+
+func writeKeyMoves(c *cli.CLI, moves []*messages.ClassShards) error {
+	if len(moves) == 0 {
+		return nil
+	}
+	var rows [][]string
+	for _, keys := range moves {
+		rows = append(rows, []string{keys.Socket, view.MoveText(keys), view.HeldBack(keys)})
+	}
+	c.WriteTitle("Keys")
+	return c.WriteTable([]string{"Socket", "Move", "Held back"}, rows)
 }
 
 // shardRow leaves the cells of unknown numbers empty.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/shard"
@@ -28,6 +30,9 @@ func Check(view kv.View, configurationOf Configurations) error {
 		for _, socket := range livingSockets(view, o) {
 			m := configurationOf(socket)
 			isCurrent := len(shard.Owners(m.Route)) == int(width(view, socket, m))
+			if m.Route.GetKey() != nil {
+				isCurrent = isCurrent && proto.Equal(m.Route.Key, shard.KeyRule(m.Keys)) || IsMoving(view, o.Id)
+			}
 			if socket.GetSocket().Kind.Method() {
 				isCurrent = len(shard.Owners(m.Route)) == int(classWidth(view, socket, configurationOf)) || IsMoving(view, o.Id)
 			}

@@ -19,16 +19,21 @@ import (
 const raisedPrefix = "m/raised/"
 
 // Classes returns the routes of a processor's classes, sorted by name.
-func Classes(view kv.View, processor string) (all []*messages.ClassRoute) {
+func Classes(view kv.View, processor string) []*messages.ClassRoute {
+	return slices.DeleteFunc(ClassesAndKeys(view, processor), func(r *messages.ClassRoute) bool { return r.Key != nil })
+}
+
+// ClassesAndKeys is like Classes, but also returns the routes of the sockets' keys.
+func ClassesAndKeys(view kv.View, processor string) (all []*messages.ClassRoute) {
 	for _, class := range store.KeysBelow(view, store.ClassRouteKey(processor, "")) {
 		all = append(all, store.ReadRecord(view, store.ClassRouteKey(processor, class), new(messages.ClassRoute)))
 	}
 	return all
 }
 
-// IsMoving reports whether a class of a processor has a move that has not finished.
+// IsMoving reports whether a class or a socket of a processor has a move that has not finished.
 func IsMoving(view kv.View, processor string) bool {
-	return slices.ContainsFunc(Classes(view, processor), func(r *messages.ClassRoute) bool { return len(r.Unfinished) > 0 })
+	return slices.ContainsFunc(ClassesAndKeys(view, processor), func(r *messages.ClassRoute) bool { return len(r.Unfinished) > 0 })
 }
 
 // Configurations returns the configuration of a socket.
@@ -73,12 +78,8 @@ func routeClass(c Context, method *messages.Object, m *messages.ConfigureSocket)
 	if !changes && !isNewMethod {
 		return false
 	}
-	if changes && len(r.Widths) > 0 {
-		_, r.Senders, _ = store.Network(c)
-		r.Unfinished = slices.Clone(m.Route.Partitions[:r.Widths[len(r.Widths)-1]])
-	}
 	if changes {
-		r.Widths = append(r.Widths, wanted)
+		changeWidth(c, r, m.Route.Partitions, wanted)
 	}
 	if isNewMethod {
 		r.Sockets = append(slices.DeleteFunc(r.Sockets, func(id string) bool { return store.Load(c, messages.Kind_KIND_SOCKET, id) == nil }), method.Id)
@@ -86,6 +87,15 @@ func routeClass(c Context, method *messages.Object, m *messages.ConfigureSocket)
 	c.Set(store.ClassRouteKey(processor, class), store.Encode(r))
 	m.Route.Widths = r.Widths
 	return true
+}
+
+// changeWidth adds a version to a route, and starts the move from the previous one.
+func changeWidth(view kv.View, r *messages.ClassRoute, partitions []uint32, width uint32) {
+	if len(r.Widths) > 0 {
+		_, r.Senders, _ = store.Network(view)
+		r.Unfinished = slices.Clone(partitions[:r.Widths[len(r.Widths)-1]])
+	}
+	r.Widths = append(r.Widths, width)
 }
 
 // classWidth returns how many shards should own the actors of a method's class. A method that is only expected
@@ -118,8 +128,8 @@ func announceClass(c Context, method *messages.Object) {
 // classConfiguration returns what partitions need to know about a class, or nil if it has never left home.
 func classConfiguration(view kv.View, processor string, r *messages.ClassRoute) *messages.ConfigureClass {
 	p := store.Load(view, messages.Kind_KIND_PROCESSOR, processor).GetProcessor()
-	m := &messages.ConfigureClass{Processor: processor, Class: r.Class, Sockets: r.Sockets, Route: &messages.Route{Partitions: p.ShardPartitions, Widths: r.Widths},
-		Removals: r.Removals}
+	m := &messages.ConfigureClass{Processor: processor, Class: r.Class, Sockets: r.Sockets, Removals: r.Removals,
+		Route: &messages.Route{Partitions: p.ShardPartitions, Widths: r.Widths, Key: r.Key, KeySince: r.KeySince}}
 	if shard.Version(m.Route) == 0 {
 		return nil
 	}
@@ -156,7 +166,7 @@ func RemoveClass(c apply.Context, processor *messages.Object, class string) {
 // IntroduceClasses sends the routes of all classes to a partition that is new, or that has lost them.
 func IntroduceClasses(c apply.Context, to messages.GroupID) {
 	for _, o := range store.All(c, messages.Kind_KIND_PROCESSOR) {
-		for _, r := range Classes(c, o.Id) {
+		for _, r := range ClassesAndKeys(c, o.Id) {
 			if m := classConfiguration(c, o.Id, r); m != nil {
 				c.Send(to, m)
 			}
@@ -182,7 +192,8 @@ func FinishMove(c Context, m *messages.FinishMove) {
 func Forget(c Context, processor string) {
 	store.DropRecord(c, store.Path(preparingPrefix, processor))
 	store.DropRecord(c, store.Path(raisedPrefix, processor))
-	for _, r := range Classes(c, processor) {
+	store.DropRecord(c, store.Path(keysAtHomePrefix, processor))
+	for _, r := range ClassesAndKeys(c, processor) {
 		if classConfiguration(c, processor, r) != nil {
 			sendToAll(c, &messages.ConfigureClass{Processor: processor, Class: r.Class})
 		}

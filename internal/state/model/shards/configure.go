@@ -22,7 +22,7 @@ func SendSocket(c apply.Context, socket *messages.Object, m *messages.ConfigureS
 // otherwise fire the schedule, hold its own gate, and start and end the backpressure on the same sources.
 func awayFromHome(m *messages.ConfigureSocket) *messages.ConfigureSocket {
 	m = proto.CloneOf(m)
-	m.Schedule = nil
+	m.Schedule, m.GateAtHome = nil, m.Route.GetKey() != nil && hasGate(m)
 	m.Incoming, m.Parameters, m.Wait = nil, nil, false
 	m.MaxLength, m.MaxLengthBytes, m.Queue, m.QueuePartition = 0, 0, "", 0
 	return m

@@ -4,7 +4,8 @@
 //
 //   - A processor and its sockets list the partitions of their shards.
 //   - m/route/ has each number of owners that a socket has had.
-//   - m/classroute/ has the same for a class, and the former owners that are still sending its actors.
+//   - m/classroute/ has the same for a class or a socket's keys, and the former owners that are still sending them.
+//   - m/keysathome/ marks the processors whose keys stay at home until their number of shards is repeated.
 //   - m/preparing/ has the messages that a processor's new shards must apply before they open.
 //
 // # States

@@ -1,6 +1,7 @@
 package shards
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -20,7 +21,7 @@ func WhyHome(view kv.View, socket *messages.Object, m *messages.ConfigureSocket)
 	case store.IsExpected(view, socket):
 		return "its code has not been deployed yet"
 	}
-	return whyOneShard(s, m, s.Kind.Durable() && len(sharedlimits.Limits(view, s.Processor)) > 0)
+	return cmp.Or(whyOneShard(s, m, s.Kind.Durable() && len(sharedlimits.Limits(view, s.Processor)) > 0), whyKeysHome(view, s))
 }
 
 // whyOneShard returns the setting that needs one count or one order for all calls of a socket, or "".
@@ -30,13 +31,7 @@ func whyOneShard(s *messages.Socket, m *messages.ConfigureSocket, stepsUseLimits
 		return "it is ordered"
 	case s.Ratelimit != "":
 		return "it has a rate limit"
-	case s.Cache != 0:
-		return "it caches results"
-	case s.Debounce != 0:
-		return "it has the setting debounce"
-	case s.Keyed() && !s.Kind.Method(): // an actor has its own count of waiting calls
-		return "it has settings per key"
-	case s.Wait || slices.ContainsFunc(m.Incoming, func(p *messages.PlugFrom) bool { return p.Argument != "" }):
+	case hasGate(m) || s.Wait:
 		return "it has a gate"
 	case m.MaxLength > 0 || m.MaxLengthBytes > 0:
 		return "its queue is bounded"
@@ -46,6 +41,10 @@ func whyOneShard(s *messages.Socket, m *messages.ConfigureSocket, stepsUseLimits
 		return "its steps can use a shared limit of the processor"
 	}
 	return ""
+}
+
+func hasGate(m *messages.ConfigureSocket) bool {
+	return m.Wait || slices.ContainsFunc(m.Incoming, func(p *messages.PlugFrom) bool { return p.Argument != "" })
 }
 
 // width returns how many shards should own a socket's new calls.
@@ -65,6 +64,9 @@ func Route(c Context, socket *messages.Object, m *messages.ConfigureSocket) bool
 		return routeClass(c, socket, m)
 	}
 	wanted := width(c, socket, m)
+	if m.Route.Key != nil || m.Keys != nil && wanted > 1 {
+		return routeKeys(c, socket, m, wanted)
+	}
 	if int(wanted) == len(shard.Owners(m.Route)) {
 		return false
 	}

@@ -32,6 +32,7 @@ const (
 	perShard   rule = "it limits each shard separately"
 	whole      rule = "it applies to the whole processor, and nodes or the model act on it"
 	needsHome  rule = "it acts only on sockets that stay at home for another reason"
+	byKey      rule = "it applies to each mailbox key, which has one owner"
 	ofSchedule rule = "it belongs to the schedule, which only home fires"
 )
 
@@ -43,8 +44,9 @@ var (
 		same: `socket name processor function retries retrydelay timelimit message_ttl plugs no_retry after_retries deadline sinks kind
 			paused alone abandoned route latest_key webhook`,
 		perShard:  "retention",
-		needsHome: "ordered ratelimit keys expire run_ahead max_waiting shared_limit cost correlate gate_timeout overflow",
-		homeOnly:  "schedule incoming parameters wait max_length max_length_bytes queue queue_partition",
+		byKey:     "keys",
+		needsHome: "ordered ratelimit expire run_ahead max_waiting shared_limit cost correlate gate_timeout overflow",
+		homeOnly:  "schedule incoming parameters wait max_length max_length_bytes queue queue_partition gate_at_home", // the last one is derived for the other shards
 	}
 	configureProcessorRules = rules{
 		same: `processor name commit status message retries retrydelay timelimit builtin_echo module no_retry after_retries deadline on_stall
@@ -54,7 +56,8 @@ var (
 	}
 	socketSettingRules = rules{
 		same:       "processor function queue binding retries retrydelay no_retry after_retries timelimit deadline alone description",
-		keepsHome:  "home wait ordered ratelimit per key_concurrency key_rate max_waiting busy debounce cache shared_limit",
+		keepsHome:  "home wait ordered ratelimit shared_limit key_concurrency key_rate max_waiting busy debounce", // the last five only without per
+		byKey:      "per cache",
 		needsHome:  "correlate overflow gate_timeout max_wait expire run_ahead cost",
 		ofSchedule: "cron timezone interval schedule_type schedule_data missed overlap scheduled schedule_paused",
 		perShard:   "keep_age keep_calls keep_bytes dead_age dead_calls",
@@ -92,7 +95,7 @@ func (s subject) breaches() (found []string) {
 	for _, field := range s.fields {
 		r, observed := declared[field.Name()], s.observe(field)
 		delete(declared, field.Name())
-		isLikeSame := slices.Contains([]rule{perShard, whole, needsHome, ofSchedule}, r)
+		isLikeSame := slices.Contains([]rule{perShard, whole, needsHome, byKey, ofSchedule}, r)
 		if r == "" {
 			found = append(found, fmt.Sprintf("%s %s needs a rule for shards in rules_test.go; at present, %s", s.name, field.Name(), observed))
 		} else if r != observed && (observed != same || !isLikeSame) {

@@ -26,11 +26,18 @@ func Route(view kv.View, socket *messages.Object) *messages.Route {
 	r := new(messages.Route)
 	if socket.GetSocket().Kind.Method() {
 		r.Widths = ReadRecord(view, ClassRouteKey(ClassOf(socket)), new(messages.ClassRoute)).Widths
+	} else if keys := KeyRoute(view, socket); keys.Key != nil {
+		r.Widths, r.Key, r.KeySince = keys.Widths, keys.Key, keys.KeySince
 	} else {
 		ReadRecord(view, Path(RoutesPrefix, socket.Id), r)
 	}
 	r.Partitions = socket.GetSocket().ShardPartitions
 	return r
+}
+
+// KeyRoute returns the route of a socket's mailbox keys. It is empty if they have never left home.
+func KeyRoute(view kv.View, socket *messages.Object) *messages.ClassRoute {
+	return ReadRecord(view, ClassRouteKey(socket.GetSocket().GetProcessor(), shard.KeysOf(socket.Id)), new(messages.ClassRoute))
 }
 
 // HasShards reports whether any socket has a route.

@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"cmp"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
@@ -8,43 +10,50 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/values"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
-// This file decides in which shard a method runs. Package moves decides when, and moves the actors.
+// This file decides in which shard a method runs, and key_owners.go does so for a call with a key. Package moves
+// decides when, and moves the actors and keys.
 
-// ClassRoute returns the class of a method whose processor has shards. It returns nil for any other socket,
-// and for a class that has only ever been at home.
-func ClassRoute(ctx *apply.Context, k *socket.Socket) *move.Class {
-	if k.Class == 0 || k.Config.Route == nil {
+// ClassRoute returns the class of a method, or the one that stands for a socket's keys. It returns nil for a socket
+// without either, and if they have only ever been at home.
+func ClassRoute(ctx *apply.Context, k *socket.Socket) *move.Class { return loadClass(ctx.Tx, k) }
+
+func loadClass(view kv.View, k *socket.Socket) *move.Class {
+	if k.Config.Route == nil || !hasKeys(k) && k.Config.Route.Key == nil {
 		return nil
 	}
-	return move.Load(ctx.Tx, move.ClassOf(k))
+	return move.Load(view, move.ClassOf(k))
 }
 
 // RouteOf returns the route that a socket's new calls must follow. A class's route can arrive before or after
 // the configuration of its methods, so only the class's record counts.
 func RouteOf(view kv.View, k *socket.Socket) (route *messages.Route, switched bool, latestKey int64) {
-	if k.Class == 0 || k.Config.Route == nil {
-		return k.Config.Route, true, k.Config.LatestKey
-	}
-	if c := move.Load(view, move.ClassOf(k)); c != nil {
+	switch c := loadClass(view, k); {
+	case c != nil && k.Class == 0: // without keys, the socket has switched only with its configuration
+		return c.Route, c.Fenced(), max(c.LatestKey, k.Config.LatestKey)
+	case c != nil:
 		return c.Route, c.Fenced(), c.LatestKey
+	case k.Class == 0 || k.Config.Route == nil:
+		return k.Config.Route, true, k.Config.LatestKey
 	}
 	return &messages.Route{Partitions: k.Config.Route.Partitions, Widths: []uint32{1}}, true, 0
 }
 
-// OwnerOfCall returns the partition to which this one sends a call, if the call is for a method with a route.
+// OwnerOfCall returns the partition to which this one sends a call, if an actor or a key selects that. Every
+// delivery from a partition must use it, or the call could be overtaken during a move.
 func OwnerOfCall(ctx *apply.Context, socketID string, args *messages.Arguments) (messages.GroupID, bool) {
 	if ctx.Partition.Level < messages.Level070 {
 		return 0, false
 	}
 	c := move.OfSocket(ctx.Tx, socketID)
-	if c == nil {
+	if c == nil || c.IsKeys() && !shard.ByKey(c.Route) {
 		return 0, false
 	}
-	name, problem := keyAt(ctx, actorRules, args)
+	name, problem := placingKey(cmp.Or(c.Route.Key, actorRules), args, values.OfWorkflows{Ctx: ctx}.Text)
 	if problem != "" { // the call fails wherever it arrives
 		return messages.GroupID(c.Route.Partitions[0]), true
 	}
@@ -93,7 +102,7 @@ func HasCalls(ctx *apply.Context, id keyed.ID) bool {
 // staysPut reports whether a client's call can take the shortcuts of admission, which do not look for moves.
 func staysPut(ctx *apply.Context, k *socket.Socket, ids []keyed.ID) bool {
 	c := ClassRoute(ctx, k)
-	return c == nil || c.Settled() && c.Owner(ids[0].Name) == ctx.Group
+	return c == nil || len(ids) == 0 || c.Settled() && c.Owner(ids[0].Name) == ctx.Group
 }
 
 // countHeld returns the number of calls that wait for an actor to arrive, up to a limit.
@@ -114,19 +123,26 @@ func isActorMoving(ctx *apply.Context, id keyed.ID) bool {
 	return c != nil && !c.Settled() && (c.Owner(id.Name) != ctx.Group || c.Transit(ctx.Tx, id.Name).IsStored())
 }
 
-// CheckRerunOwner rejects the rerun of a method whose actor has moved, for a rerun that cannot be relayed.
+// CheckRerunOwner rejects the rerun of a call whose actor or key has moved, for a rerun that cannot be relayed.
 func CheckRerunOwner(ctx *apply.Context, op string, k *socket.Socket, old *call.Record) *messages.Error {
-	if c := ClassRoute(ctx, k); c != nil && c.Owner(old.MailboxKey) != ctx.Group {
+	switch c := ClassRoute(ctx, k); {
+	case c == nil || !hasKeys(k):
+	case k.Class != 0 && c.Owner(old.MailboxKey) != ctx.Group:
 		return messages.Errorf(messages.Conflict, op, "call "+old.ID().String(), "the actor has moved to another shard since this call, whose history cannot follow it").
 			WithHint("call the method again; if the call is a dead letter, `flowcli dead edit` and then `flowcli dead redrive` start it from the beginning")
+	case k.Class == 0:
+		if id, problem := readKey(ctx, k, call.Arguments(ctx.Tx, old), ""); problem == "" && c.Owner(id.Name) != ctx.Group {
+			return messages.Errorf(messages.Conflict, op, "call "+old.ID().String(), "the key has moved to another shard since this call, whose workflow cannot follow it").
+				WithHint("to continue from the failed step, run `flowcli rerun` for the workflow that `flowcli call show %s` names", old.ID())
+		}
 	}
 	return nil
 }
 
-// checkBatchOwner rejects a batch for a spread class, because the IDs of a batch name one partition.
+// checkBatchOwner rejects a batch for a spread class or spread keys, because the IDs of a batch name one partition.
 func checkBatchOwner(ctx *apply.Context, k *socket.Socket) *messages.Error {
-	if c := ClassRoute(ctx, k); c != nil && shard.Spreads(c.Route) {
-		return shard.BatchRefused(apply.OpRun, k.Config.Name)
+	if c := ClassRoute(ctx, k); c != nil && shard.Spreads(c.Route) && (k.Class != 0 || shard.ByKey(c.Route)) {
+		return shard.BatchRefused(apply.OpRun, k.Config.Name, c.Route)
 	}
 	return nil
 }

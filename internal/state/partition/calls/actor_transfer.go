@@ -22,13 +22,16 @@ func HoldMoving(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 
-// AdmitMoved reverses HoldMoving, and puts the call in its actor's mailbox.
+// AdmitMoved reverses HoldMoving, and lets the call arrive at its actor or key.
 func AdmitMoved(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	unhold(ctx, k, rec)
 	if rec.Keyed() && rec.Supervised() {
 		EndDeadlocks(ctx, rec.ID())
 	}
-	enterMailboxUntil(ctx, k, rec, rec.Expires)
+	expires := rec.Expires
+	if rec.Expires = 0; !isMerged(ctx, k, rec) {
+		enterMailboxUntil(ctx, k, rec, expires)
+	}
 	ctx.Settle(k)
 }
 

@@ -22,7 +22,7 @@ func enqueueRecorded(ctx *apply.Context, k *socket.Socket, id messages.CallID, e
 		return nil, refusal
 	}
 	p, rules := ctx.Processor(k.Config.Processor), k.Config.Keys
-	direct := !delayed && overload.TakesAtOnce(ctx, k, p) && (k.Class != 0 || !merges(rules)) && staysPut(ctx, k, ids)
+	direct := !delayed && overload.TakesAtOnce(ctx, k, p) && (k.Class != 0 || !keyed.Merges(rules)) && staysPut(ctx, k, ids)
 	var key *keyed.Key
 	if direct && len(ids) > 0 && k.Config.Kind != messages.FunctionKind_FUNCTION_READONLY_METHOD {
 		key = keyed.Load(ctx.Tx, ids[0])
@@ -61,11 +61,6 @@ func enqueueRecorded(ctx *apply.Context, k *socket.Socket, id messages.CallID, e
 		ctx.Recent.Calls.Put(ctx.Tx, rec)
 	}
 	return apply.Enqueued(id, rec.State, false), nil
-}
-
-// merges reports whether a new call can follow, replace or postpone another.
-func merges(rules *messages.KeyRules) bool {
-	return keyed.Joins(rules) || rules.GetBusy() == messages.BusyReplace || rules.GetDebounce() > 0
 }
 
 // checkKeys returns the keys of a client's calls, or an error if one is bad or has too many waiting
@@ -112,7 +107,7 @@ func maxWaiting(k *socket.Socket) int64 {
 	switch {
 	case k.Class != 0 && k.Config.Kind != messages.FunctionKind_FUNCTION_READONLY_METHOD:
 		return k.Config.MaxWaiting
-	case k.Class != 0 || merges(k.Config.Keys):
+	case k.Class != 0 || keyed.Merges(k.Config.Keys):
 		return 0
 	}
 	return k.Config.Keys.GetMaxWaiting()
@@ -166,16 +161,20 @@ func route(ctx *apply.Context, k *socket.Socket, rec *call.Record, args *message
 
 // arrive applies the rules of a due call's key, and writes its record.
 func arrive(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
-	if k.Class != 0 && k.Config.Route != nil && ctx.Moves.Hold(ctx, k, rec) {
+	if k.Config.Route != nil && hasKeys(k) && ctx.Moves.Hold(ctx, k, rec) {
 		return
 	}
 	if rec.Keyed() && rec.Supervised() {
 		EndDeadlocks(ctx, rec.ID())
 	}
-	if rec.Keyed() && rec.Scope == k.Number && merges(k.Config.Keys) && merge(ctx, k, rec) {
-		return
+	if !isMerged(ctx, k, rec) {
+		enterMailbox(ctx, k, rec)
 	}
-	enterMailbox(ctx, k, rec)
+}
+
+// isMerged calls merge if the rules of a call's key need that.
+func isMerged(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
+	return rec.Keyed() && rec.Scope == k.Number && keyed.Merges(k.Config.Keys) && merge(ctx, k, rec)
 }
 
 // enterMailbox queues a call, starts its time to live and writes its record.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
-	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
@@ -162,8 +161,8 @@ func registeredWaits(ctx *apply.Context, id messages.CallID) (ids []messages.Cal
 	for _, w := range move.WaitsOf(ctx.Tx, id, messages.MaxWaits) {
 		if w.Held != id {
 			ids = append(ids, w.Held)
-		} else if class, ok := actor.FindClass(ctx.Tx, w.Class.Processor, w.Class.Class); ok {
-			if holder, ok := soleHolder(ctx, keyed.ID{Scope: class.Scope, Name: w.Actor}); ok {
+		} else if scope, ok := w.Class.Scope(ctx.Tx); ok {
+			if holder, ok := soleHolder(ctx, keyed.ID{Scope: scope, Name: w.Actor}); ok {
 				ids = append(ids, holder)
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
-	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -129,8 +128,8 @@ func (s *search) followHeld(id messages.CallID) (blockers []messages.CallID) {
 	for _, w := range move.WaitsOf(s.ctx.Tx, id, messages.MaxWaits) {
 		if w.Held != id {
 			blockers = append(blockers, w.Held)
-		} else if class, ok := actor.FindClass(s.ctx.Tx, w.Class.Processor, w.Class.Class); ok {
-			if holder, ok := soleHolder(s.ctx, keyed.ID{Scope: class.Scope, Name: w.Actor}); ok && s.visit(holder, true) {
+		} else if scope, ok := w.Class.Scope(s.ctx.Tx); ok {
+			if holder, ok := soleHolder(s.ctx, keyed.ID{Scope: scope, Name: w.Actor}); ok && s.visit(holder, true) {
 				s.heldVictims = append(s.heldVictims, w)
 			}
 		}

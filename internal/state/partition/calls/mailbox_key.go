@@ -115,6 +115,11 @@ func readKey(ctx *apply.Context, k *socket.Socket, args *messages.Arguments, com
 }
 
 func keyAt(ctx *apply.Context, rules *messages.KeyRules, args *messages.Arguments) (key, problem string) {
+	return keyIn(rules, args, values.OfWorkflows{Ctx: ctx}.Text)
+}
+
+// keyIn is like keyAt. text returns the contents of a value that may be large.
+func keyIn(rules *messages.KeyRules, args *messages.Arguments, text func([]byte) []byte) (key, problem string) {
 	name, path, nested := strings.Cut(rules.Per, ".")
 	value := argument(args, name, rules.Position)
 	if value == nil && rules.DefaultKey != nil {
@@ -123,7 +128,7 @@ func keyAt(ctx *apply.Context, rules *messages.KeyRules, args *messages.Argument
 	if value != nil && !nested && messages.ValueSize(value) > messages.MaxInline {
 		return "", fmt.Sprintf("%s is too long for a key: %d bytes (limit %d)", name, messages.ValueSize(value), messages.MaxMailboxKey)
 	}
-	value = values.OfWorkflows{Ctx: ctx}.Text(value)
+	value = text(value)
 	for nested && value != nil {
 		var members map[string]json.RawMessage
 		if json.Unmarshal(value, &members) != nil {

@@ -51,6 +51,7 @@ func settleKey(ctx *apply.Context, key *keyed.Key) {
 	} else {
 		key.Save(ctx.Tx)
 	}
+	noteKeyChange(ctx, key)
 }
 
 // offer adds a call to a socket's ready queue, and returns its ticket.
@@ -160,7 +161,9 @@ func releasePermit(ctx *apply.Context, rec *call.Record, result []byte) {
 	key := keyed.Load(ctx.Tx, keyed.Of(rec.Call))
 	key.Release(rec.Seq)
 	rec.Permit = false
-	if result != nil {
+	if key.Left != 0 {
+		ctx.Moves.PermitReturned(ctx, key)
+	} else if result != nil {
 		cacheResult(ctx, key, rec, result)
 	}
 	settleKey(ctx, key)
@@ -189,6 +192,10 @@ func ConfigureKey(ctx *apply.Context, c *messages.ConfigureKey) (*messages.Reply
 	}
 	if k.Class != 0 {
 		if refusal := CheckActorHere(ctx, move.ClassOf(k), c.Key); refusal != nil {
+			return nil, refusal
+		}
+	} else if k.Config.Route != nil {
+		if refusal := move.Elsewhere(ctx.Tx, move.ClassOf(k), c.Key, true, false); refusal != nil {
 			return nil, refusal
 		}
 	}

@@ -33,9 +33,14 @@ func CheckRoute(ctx *apply.Context, k *socket.Socket, stamp uint32) *messages.Er
 }
 
 // Misplaced reports whether all new calls of a socket belong in another shard. That is false for a method,
-// whose shard depends on its actor.
+// whose shard depends on its actor, and for keys that can be on their way home.
 func Misplaced(ctx *apply.Context, k *socket.Socket) bool {
-	return k.Config.Route != nil && k.Class == 0 && shard.Misplaced(k.Config.Route, ctx.Group)
+	return k.Config.Route != nil && k.Class == 0 && shard.Misplaced(k.Config.Route, ctx.Group) && (k.Config.Keys == nil || ClassRoute(ctx, k) == nil)
+}
+
+// LacksGate reports whether a plug's message must go on to a socket's home, because only that can have its gate.
+func LacksGate(ctx *apply.Context, k *socket.Socket) bool {
+	return k.Config.GateAtHome || Misplaced(ctx, k)
 }
 
 // PartitionOfRerun returns the partition that a new rerun belongs in. Below Level080, it stays with its original.
@@ -51,6 +56,8 @@ func partitionFor(ctx *apply.Context, k *socket.Socket, rec *call.Record) messag
 	switch {
 	case k.Config.Route != nil && k.Class != 0:
 		return methodPartition(ctx, k, rec)
+	case k.Config.Route != nil && k.Config.Keys != nil:
+		return keyPartition(ctx, k, rec)
 	case Misplaced(ctx, k):
 		return k.Home()
 	}
@@ -70,7 +77,7 @@ func RelayRerun(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 	sendLeader(ctx, k, rec, to, r)
 }
 
-// RelayAdmitted relays an admitted method that has never started, and is in no mailbox.
+// RelayAdmitted relays an admitted call that has never started, and is in no mailbox.
 func RelayAdmitted(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID) {
 	unhold(ctx, k, rec)
 	dropDeadline(ctx, rec)
@@ -94,6 +101,7 @@ func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 	if ctx.Partition.Level >= messages.Level080 && rec.Received < ctx.Now { // the code may have changed since
 		m.Call.Written = lineage.Written(rec.Call)
 	}
+	m.MailboxKey = relayedKey(ctx, k, rec, m.Call.Arguments)
 	if k.Config.Kind.Durable() {
 		m.Accepted = cmp.Or(inbox.Inbox(rec.Seq).Reader(ctx.Tx).Accepted, rec.Received)
 	}

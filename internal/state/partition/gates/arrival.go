@@ -65,7 +65,7 @@ func Deliver(ctx *apply.Context, m *messages.Arrive) {
 	case m.Hops > messages.MaxHops:
 		NewDeadLetter(ctx, a, storedtext.TooManyHops.At(ctx.Partition.Level, messages.MaxHops))
 		return
-	case calls.Misplaced(ctx, k): // only home has the gate, and nothing refers to the message's ID yet
+	case calls.LacksGate(ctx, k): // nothing refers to the message's ID yet
 		home := proto.CloneOf(m)
 		home.Id = shard.Move(id, k.Home()).Bytes()
 		values.Mail(ctx, k.Home(), home)

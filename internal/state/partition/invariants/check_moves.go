@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/counters"
+	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
@@ -21,6 +22,7 @@ func (c *check) moves() {
 		c.that(class.Transits > 0 || !class.HasWaits(c.view), "class %s has waits for actors that have left", class.Class)
 		c.that(class.LastUnqueued == nil || len(class.Queued(c.view, 1)) > 0, "class %s has a position in an empty queue", class.Class)
 		c.misplacedActors(class)
+		c.misplacedKeys(class)
 		c.frozenActors(class, inTransit)
 	}
 	held := 0
@@ -69,6 +71,23 @@ func (c *check) misplacedActors(class *move.Class) {
 	for _, id := range ids {
 		willLeave := class.FormerOwner(id) == here && class.Unfinished&move.Bit(here) != 0
 		c.that(class.Owner(id) == here || willLeave || class.Transit(c.view, id).IsStored(), "actor %s %q belongs in partition %d", class.Class, id, class.Owner(id))
+	}
+}
+
+// misplacedKeys checks that only a key's owner, or a partition that it must still leave, queues its calls.
+func (c *check) misplacedKeys(class *move.Class) {
+	scope, ok := class.Scope(c.view)
+	if !ok || !class.IsKeys() {
+		return
+	}
+	here := class.Here
+	for key := range keyed.In(c.view, scope, nil) {
+		if key.Left != 0 {
+			c.that(key.Permits > 0 && key.Waiting == 0 && len(key.Remote) == 0, "key %v has left, but has %d permits and %d waiting calls", key.ID, key.Permits, key.Waiting)
+			continue
+		}
+		willLeave := class.FormerOwner(key.Name) == here && class.Unfinished&move.Bit(here) != 0
+		c.that(key.Waiting == 0 || class.Owner(key.Name) == here || willLeave || class.Transit(c.view, key.Name).IsStored(), "key %v belongs in partition %d", key.ID, class.Owner(key.Name))
 	}
 }
 

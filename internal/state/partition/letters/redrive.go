@@ -161,7 +161,7 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 		Parent: a.Parent, Tracking: a.Tracking, Taskparent: a.Taskparent, Flowparent: a.Flowparent, Owner: owner, Priority: a.Priority, Trace: a.Trace, RunTags: a.RunTags,
 		Replaces: a.Replaces, Written: valueWritten(ctx, l)})
 	state := messages.CallState_QUEUED
-	if calls.Misplaced(ctx, k) {
+	if calls.LacksGate(ctx, k) {
 		return apply.Enqueued(shard.Move(again, k.Home()), state, false), nil
 	}
 	if fresh, atGate := ctx.FindArrival(again); atGate {

@@ -32,15 +32,26 @@ func ReceiveActors(ctx *apply.Context, m *messages.MoveActors) *messages.Reply {
 		RemoveClass(ctx, &messages.RemoveClass{Processor: m.Processor, Class: m.Class, Removals: m.Removals})
 	}
 	for _, a := range m.Actors {
-		if m.Removals >= c.Removals {
+		if name.IsKeys() {
+			receiveKey(ctx, name, a)
+		} else if m.Removals >= c.Removals {
 			receiveActor(ctx, name, a)
 		}
 	}
 	for _, a := range m.Busy {
 		awaitBusyActor(ctx, name, a, m.From)
 	}
+	for _, a := range m.Invited {
+		acceptInvitation(ctx, name, a)
+	}
+	for _, a := range m.Recalled {
+		confirmRecall(ctx, name, a, m.From)
+	}
 	for _, a := range m.Released {
 		releaseActor(ctx, name, a)
+	}
+	for _, f := range m.Freed {
+		freePermit(ctx, c, f)
 	}
 	for _, id := range m.Deadlocked {
 		failHeld(ctx, name, messages.CallIDFrom(id))
@@ -116,20 +127,24 @@ func awaitBusyActor(ctx *apply.Context, name move.Name, a *messages.MovedActor, 
 			t.BusyAt = from
 		}
 	})
-	relayHeldReads(ctx, name, a.Data.ActorId, 0, ctx.MaxWork())
+	relayHeld(ctx, name, a.Data.ActorId, 0, ctx.MaxWork())
 }
 
-// relayHeldReads looks at up to budget held calls from a position on, and relays the reads if their actor is busy
+// relayHeld looks at up to budget held calls from a position on, and relays the reads if their actor is busy
 // elsewhere. It sets a timer for the rest, and returns the number of calls.
-func relayHeldReads(ctx *apply.Context, name move.Name, actorID string, from uint64, budget int) int {
-	t := move.Load(ctx.Tx, name).Transit(ctx.Tx, actorID)
+func relayHeld(ctx *apply.Context, name move.Name, actorID string, from uint64, budget int) int {
+	c := move.Load(ctx.Tx, name)
+	t := c.Transit(ctx.Tx, actorID)
+	if name.IsKeys() {
+		return relayToHost(ctx, c, t, budget)
+	}
 	if t.BusyAt == 0 || t.Leaves != 0 {
 		return 0
 	}
 	waiting := name.HeldFrom(ctx.Tx, actorID, from, budget+1)
 	for i, held := range waiting {
 		if i == budget {
-			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.RelayHeldReads, Target: name.String() + timer.Seq(held.Seq) + actorID})
+			relayLater(ctx, name, actorID, held.Seq)
 			break
 		}
 		if rec := call.At(ctx.Tx, call.Place{Seq: held.Seq}); rec.IsReader() && !rec.Reminder {
@@ -139,13 +154,13 @@ func relayHeldReads(ctx *apply.Context, name move.Name, actorID string, from uin
 	return len(waiting)
 }
 
-// RelayHeldReads continues to relay the reads that wait for a busy actor. It returns the amount of work.
+// RelayHeldReads continues to relay the reads of a busy actor, or the calls of a busy key. It returns the amount of work.
 func RelayHeldReads(ctx *apply.Context, t timer.Timer, budget int) int {
 	name, rest := move.ReadName([]byte(t.Target))
 	if move.Load(ctx.Tx, name) == nil {
 		return 1
 	}
-	return max(1, relayHeldReads(ctx, name, string(rest[8:]), binary.BigEndian.Uint64(rest), budget))
+	return max(1, relayHeld(ctx, name, string(rest[8:]), binary.BigEndian.Uint64(rest), budget))
 }
 
 // releaseActor lets an actor's methods run here, because its former owner has no copy any more. If a later
@@ -155,7 +170,8 @@ func releaseActor(ctx *apply.Context, name move.Name, a *messages.MovedActor) {
 		if !slices.Contains(t.Awaited, a.Version) { // it answers a repeated request
 			return
 		}
-		t.Awaited = slices.DeleteFunc(t.Awaited, func(version uint32) bool { return version == a.Version })
+		storeKey(ctx, c, a)
+		t.Awaited = without(t.Awaited, a.Version)
 		t.Receiving, t.BusyAt = false, 0
 		if len(t.Awaited) > 0 { // it leaves, and returns later
 			t.BusyAt = uint32(c.OwnerAt(t.Awaited[0]-1, t.Actor))
@@ -177,7 +193,34 @@ func AdmitHeld(ctx *apply.Context, t timer.Timer, budget int) int {
 	return max(1, admitHeld(ctx, name, string(actorID), budget))
 }
 
+// admitHeldOfKey is admitHeld for a key. Its calls can end others, whose plugs can send it further calls, so it keeps
+// no record in memory meanwhile.
+func admitHeldOfKey(ctx *apply.Context, name move.Name, key string, budget int) (admitted int) {
+	for ; ; admitted++ {
+		t, held := move.Load(ctx.Tx, name).Transit(ctx.Tx, key), name.Held(ctx.Tx, key, 1)
+		if len(held) == 0 || t.Awaits(held[0].Version) {
+			break
+		}
+		if admitted == budget {
+			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.AdmitHeld, Target: name.String() + key})
+			return admitted
+		}
+		rec := calls.Load(ctx, held[0].Seq)
+		calls.AdmitMoved(ctx, ctx.MustSocket(rec.Socket), rec)
+	}
+	editTransit(ctx, name, key, func(c *move.Class, t *move.Transit) {
+		if hostOf(c, t) != 0 { // the remaining calls wait for the key's next visit
+			relayLater(ctx, name, key, 0)
+		}
+	})
+	queueIfLeaving(ctx, name, key)
+	return admitted
+}
+
 func admitHeld(ctx *apply.Context, name move.Name, actorID string, budget int) (admitted int) {
+	if name.IsKeys() {
+		return admitHeldOfKey(ctx, name, actorID, budget)
+	}
 	editTransit(ctx, name, actorID, func(c *move.Class, t *move.Transit) {
 		next := uint32(math.MaxUint32) // the calls from this version on wait for the actor's next visit
 		if len(t.Awaited) > 0 {

@@ -76,9 +76,7 @@ func loadDepartures(ctx *apply.Context, name move.Name) *departures {
 		return nil
 	}
 	d := &departures{Class: c, ctx: ctx, mail: map[messages.GroupID]*messages.MoveActors{}}
-	if class, ok := actor.FindClass(ctx.Tx, name.Processor, name.Class); ok {
-		d.scope = class.Scope
-	}
+	d.scope, _ = name.Scope(ctx.Tx)
 	return d
 }
 
@@ -243,6 +241,7 @@ func (d *departures) reportBusy(t *move.Transit, version uint32) {
 		m := d.to(d.OwnerAt(version, t.Actor))
 		m.Busy = append(m.Busy, namedActor(version, t.Actor))
 	}
+	d.invite(t, version)
 }
 
 // namedActor returns a reference to an actor that arrives under a route.
@@ -278,7 +277,9 @@ func (d *departures) beginRound() bool {
 		case d.isBusy(t) && !plant.On(plant.ActorLeavesWithCall):
 			d.reportBusy(t, t.Leaves)
 			d.SaveTransit(tx, t)
-		case d.mustWait(t, to, isLarge):
+		case slices.Contains(t.Invited, t.Leaves):
+			d.recall(t)
+		case !d.IsKeys() && d.mustWait(t, to, isLarge):
 			d.Park(tx, to, actorID)
 		case isLarge:
 			a, stateSize := d.freeze(t)
@@ -323,8 +324,10 @@ func (d *departures) finish() {
 
 // isBusy reports whether a call still needs an actor here.
 func (d *departures) isBusy(t *move.Transit) bool {
-	held := d.Held(d.ctx.Tx, t.Actor, 1)
-	return calls.HasCalls(d.ctx, d.id(t.Actor)) || len(held) > 0 && held[0].Version < t.Leaves ||
+	if d.IsKeys() {
+		return d.isKeyBusy(t.Actor) || hasEarlierHeld(d.ctx, d.Class, t)
+	}
+	return calls.HasCalls(d.ctx, d.id(t.Actor)) || hasEarlierHeld(d.ctx, d.Class, t) ||
 		slices.ContainsFunc(t.Readers, func(seq uint64) bool { return needsState(d.ctx, seq) })
 }
 
@@ -340,6 +343,9 @@ func (d *departures) freeze(t *move.Transit) (_ *messages.MovedActor, stateSize 
 	ctx, id := d.ctx, d.id(t.Actor)
 	t.Frozen, t.Readers = true, nil
 	d.SaveTransit(ctx.Tx, t)
+	if d.IsKeys() {
+		return d.readKey(t.Leaves, t.Actor), 0
+	}
 	a := &messages.MovedActor{Version: t.Leaves, Data: calls.ReadActor(ctx.Tx, id), Active: actor.LoadExpiry(ctx.Tx, id).Active, Paused: keyed.Load(ctx.Tx, id).Paused}
 	stateSize, a.Data.State = len(a.Data.State), nil
 	if ctx.Partition.Level >= messages.Level080 {
@@ -406,13 +412,18 @@ func (d *departures) release(a *messages.MovedActor) {
 	if a.Feed != nil {
 		actordata.DropMovedFeed(ctx, id)
 	}
-	calls.DeleteMovedActor(ctx, id)
+	released := namedActor(a.Version, id.Name)
+	if d.IsKeys() {
+		released = d.takeKey(a.Version, id.Name)
+	} else {
+		calls.DeleteMovedActor(ctx, id)
+	}
 	t := d.Transit(ctx.Tx, id.Name)
 	t.Leaves, t.Frozen, t.Wanted = 0, false, false
 	d.SaveTransit(ctx.Tx, t)
 	to := d.OwnerAt(a.Version, id.Name)
 	m := d.to(to)
-	m.Released = append(m.Released, namedActor(a.Version, id.Name))
+	m.Released = append(m.Released, released)
 	if ctx.Partition.Level >= messages.Level080 {
 		countActor(&d.ReleasedTo, to)
 		m.Releases = d.ReleasedTo[uint32(to)]
@@ -430,6 +441,10 @@ func WantActor(ctx *apply.Context, m *messages.WantActor) *messages.Reply {
 	d := loadDepartures(ctx, move.Name{Processor: m.Processor, Class: m.Class})
 	if d == nil {
 		return ctx.Unchanged(&messages.Reply{})
+	}
+	if m.ConfirmsRecall {
+		endInvitation(ctx, d.Name, m.ActorId, m.Version)
+		return &messages.Reply{}
 	}
 	if len(m.Waiter) > 0 {
 		d.receiveWait(m)
@@ -461,11 +476,15 @@ func WantActor(ctx *apply.Context, m *messages.WantActor) *messages.Reply {
 
 // MethodStopped implements apply.Moves.
 func (Protocol) MethodStopped(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
-	c := move.Load(ctx.Tx, move.ClassOf(k))
+	queueIfLeaving(ctx, move.ClassOf(k), rec.MailboxKey)
+}
+
+func queueIfLeaving(ctx *apply.Context, name move.Name, actorID string) {
+	c := move.Load(ctx.Tx, name)
 	if c == nil {
 		return
 	}
-	if t := c.Transit(ctx.Tx, rec.MailboxKey); t.Leaves != 0 && !t.Frozen {
+	if t := c.Transit(ctx.Tx, actorID); t.Leaves != 0 && !t.Frozen {
 		c.Queue(ctx.Tx, t.Actor)
 		wakeDepartures(ctx, c.Name)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
-	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
@@ -22,6 +21,9 @@ func (Protocol) Hold(ctx *apply.Context, k *socket.Socket, rec *call.Record) boo
 	}
 	defer c.Save(ctx.Tx)
 	t, version := c.Transit(ctx.Tx, rec.MailboxKey), c.Version()
+	if len(t.Invited) > 0 && len(rec.RelayOf) > 0 {
+		return holdGuest(ctx, c, t, k, rec)
+	}
 	if c.Owner(t.Actor) != ctx.Group {
 		version--
 	}
@@ -41,11 +43,26 @@ func (Protocol) Hold(ctx *apply.Context, k *socket.Socket, rec *call.Record) boo
 		noteLeaving(ctx, c, t, rec)
 		return false
 	}
+	holdFor(ctx, c, t, k, rec, version)
+	return true
+}
+
+// holdFor holds a call until its actor has arrived under a route. The caller saves the class.
+func holdFor(ctx *apply.Context, c *move.Class, t *move.Transit, k *socket.Socket, rec *call.Record, version uint32) {
 	c.Hold(ctx.Tx, t.Actor, move.HeldCall{Seq: rec.Seq, Version: version})
 	c.SaveTransit(ctx.Tx, t)
-	registerWait(ctx, c, t, rec, version)
+	if hostOf(c, t) != 0 {
+		relayLater(ctx, c.Name, t.Actor, 0)
+	} else {
+		registerWait(ctx, c, t, rec, version)
+	}
 	calls.HoldMoving(ctx, k, rec)
-	return true
+}
+
+// hasEarlierHeld reports whether a held call must still enter the mailbox before its actor leaves.
+func hasEarlierHeld(ctx *apply.Context, c *move.Class, t *move.Transit) bool {
+	held := c.Held(ctx.Tx, t.Actor, 1)
+	return len(held) > 0 && held[0].Version < t.Leaves
 }
 
 // mayBeElsewhere reports whether an actor that belongs here can still be at its former owner. Without a state,
@@ -56,7 +73,7 @@ func mayBeElsewhere(ctx *apply.Context, c *move.Class, t *move.Transit, id keyed
 		return false
 	}
 	isEarlierVisit := t.Leaves != 0 || len(t.Awaited) > 0
-	return isEarlierVisit || !actor.Exists(ctx.Tx, id)
+	return isEarlierVisit || !move.HasState(ctx.Tx, id)
 }
 
 // noteLeaving records a read that enters the mailbox of an actor that must leave. Reads hold no permit, so

@@ -26,6 +26,7 @@ func SettleMoves(ctx *apply.Context, lost messages.GroupID) (coming []*messages.
 			values.Mail(ctx, lost, &messages.ConfigureClass{Processor: d.Processor, Class: d.Name.Class, Sockets: d.Sockets, Route: d.Route, MarkerOf: uint32(ctx.Group),
 				LowSpace: move.IsLowOnSpace(ctx.Tx, ctx.Group)})
 			d.forgetCounts(lost)
+			d.settleKeys(lost)
 			coming = append(coming, d.settleTransits(lost)...)
 			d.repeatProgress(lost)
 			wakeDepartures(ctx, d.Name)
@@ -65,6 +66,7 @@ func (d *departures) settleTransits(lost messages.GroupID) (coming []*messages.M
 		if mayLackEntries := t.Receiving && d.OwnerAt(t.Awaited[0]-1, actorID) == lost && storedmap.Load(ctx.Tx, d.id(actorID)) != nil; mayLackEntries {
 			calls.DeleteActor(ctx, d.id(actorID), 0)
 		}
+		d.forgetInvitations(t, lost)
 		if t.BusyAt == uint32(lost) {
 			t.BusyAt = 0
 			d.SaveTransit(ctx.Tx, t)

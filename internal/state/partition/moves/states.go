@@ -1,6 +1,8 @@
 package moves
 
 import (
+	"slices"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
@@ -16,15 +18,21 @@ const (
 	Here     State = "here"
 	Leaving  State = "leaving"
 	HeldBack State = "held back"
+	Hosting  State = "hosting"
+	Recalled State = "recalled"
 	Frozen   State = "frozen"
 
 	Absent    State = "absent"
 	Awaited   State = "awaited"
+	Relaying  State = "relaying"
 	Receiving State = "receiving"
 )
 
-// States lists all states.
+// States lists all states of an actor.
 var States = []State{Here, Leaving, HeldBack, Frozen, Absent, Awaited, Receiving}
+
+// KeyStates lists all states of a key. It never waits for space.
+var KeyStates = []State{Here, Leaving, HeldBack, Hosting, Recalled, Frozen, Absent, Awaited, Relaying, Receiving}
 
 // StateOf returns the state of an actor's current or next stay in a partition. An actor that leaves and returns
 // later is also awaited, but that counts only after it has left.
@@ -36,17 +44,23 @@ func StateOf(view kv.View, name move.Name, actorID string) State {
 	switch {
 	case t.Frozen:
 		return Frozen
+	case t.Recalled:
+		return Recalled
+	case slices.Contains(t.Invited, t.Leaves):
+		return Hosting
 	case t.Leaves != 0 && t.ReportedBusy >= t.Leaves:
 		return HeldBack
 	case t.Leaves != 0:
 		return Leaving
 	case t.Receiving:
 		return Receiving
+	case len(t.Awaited) > 0 && slices.Contains(t.Invitations, t.Awaited[0]):
+		return Relaying
 	case len(t.Awaited) > 0:
 		return Awaited
 	}
-	if class, ok := actor.FindClass(view, name.Processor, name.Class); ok {
-		if id := (keyed.ID{Scope: class.Scope, Name: actorID}); actor.Exists(view, id) || len(actor.Reminders(view, id)) > 0 || !keyed.Load(view, id).Idle() {
+	if scope, ok := name.Scope(view); ok {
+		if id := (keyed.ID{Scope: scope, Name: actorID}); actor.Exists(view, id) || len(actor.Reminders(view, id)) > 0 || keyed.Load(view, id).IsHere() {
 			return Here
 		}
 	}

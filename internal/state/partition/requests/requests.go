@@ -106,6 +106,7 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 	calls.BorrowCode(ctx, k, m.Code)
 	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
 	rec.Step, rec.Hops, rec.RelayOf = m.Step, max(m.Step.GetHops(), m.Hops), m.RelayOf
+	calls.InheritKey(ctx, k, rec, m.MailboxKey)
 	if rerun != nil {
 		rerun.Start(ctx, k, rec)
 		return

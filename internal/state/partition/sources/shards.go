@@ -7,6 +7,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -37,8 +38,8 @@ func Move(item *messages.IngestItem, to messages.GroupID, stamp uint32) {
 	}
 }
 
-// ClassRoute returns the route by which a partition's sources must address the calls of a method. It returns nil
-// if the partition knows none.
+// ClassRoute returns the route by which a partition's sources must address the calls of a method, or of a socket
+// whose keys have left home. It returns nil if the partition knows none.
 func ClassRoute(view kv.View, socketID string) *messages.Route {
 	if c := move.OfSocket(view, socketID); c != nil {
 		return c.Route
@@ -68,7 +69,7 @@ func checkRoutes(ctx *apply.Context, items []*messages.IngestItem) *messages.Err
 // forwardStale sends an item on to the next owner of its key, and reports whether there is one. id is the
 // item's ID before any redirect.
 func forwardStale(ctx *apply.Context, k *socket.Socket, item *messages.IngestItem, id messages.CallID) bool {
-	if k.Class != 0 { // markers order the calls of a class, and a misplaced one is relayed
+	if k.Class != 0 || calls.ClassRoute(ctx, k) != nil { // markers order the calls of actors and keys, and a misplaced one is relayed
 		return false
 	}
 	to, stamp := shard.NextOwner(k.Config.Route, cmp.Or(messages.CallIDFrom(item.Former), id), ctx.Group, max(item.Call.GetRoute(), item.Batch.GetRoute()))

@@ -99,6 +99,13 @@ type Key struct {
 	Timer       int64  // when the key's timer fires; 0 without a timer
 
 	Overrides
+
+	// Remote counts the calls that hold a permit in other shards, by the route under which the key left them.
+	Remote []RemotePermits
+	// Left is the version of the route under which the key has left this shard, or 0 if it is here. The record
+	// then remains only for the calls that have a permit.
+	Left uint32
+
 	stored bool
 }
 
@@ -149,7 +156,7 @@ func All(view kv.View) (all []*Key) {
 
 // Idle reports whether the key has nothing to store.
 func (k *Key) Idle() bool {
-	return k.Waiting+k.Permits == 0 && k.Timer == 0 && k.Overrides == Overrides{}
+	return k.Waiting+k.Permits == 0 && k.Timer == 0 && k.Overrides == Overrides{} && len(k.Remote) == 0
 }
 
 // Grant counts a call's permit.
@@ -191,11 +198,18 @@ func (k *Key) Save(tx kv.Tx) {
 	if b = codec.Flag(b, k.Rate != nil); k.Rate != nil {
 		b = codec.Text(b, *k.Rate)
 	}
-	if k.Chain != (Chain{}) || k.Limited.Calls != 0 {
+	hasMoved := k.Left != 0 || len(k.Remote) > 0
+	if k.Chain != (Chain{}) || k.Limited.Calls != 0 || hasMoved {
 		b = binary.AppendUvarint(append(b, byte(k.Chain.Stage)), k.Chain.Void)
 	}
-	if o := k.Limited; o.Calls != 0 {
+	if o := k.Limited; o.Calls != 0 || hasMoved {
 		b = binary.AppendUvarint(binary.AppendUvarint(codec.Text(codec.Text(b, o.Limit), o.Key), o.Queue), o.Calls)
+	}
+	if hasMoved {
+		b = binary.AppendUvarint(b, uint64(k.Left))
+		for _, r := range k.Remote {
+			b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(r.Left)), r.Calls)
+		}
 	}
 	tx.Set(k.StoreKey(records), b)
 	k.stored = true
@@ -230,6 +244,12 @@ func decode(id ID, value []byte) *Key {
 	}
 	if r.More() {
 		k.Limited = LimitOffer{r.Text(), r.Text(), r.Uint(), r.Uint()}
+	}
+	if r.More() {
+		k.Left = uint32(r.Uint())
+	}
+	for r.More() {
+		k.Remote = append(k.Remote, RemotePermits{uint32(r.Uint()), r.Uint()})
 	}
 	return k
 }

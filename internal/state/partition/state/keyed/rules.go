@@ -33,10 +33,15 @@ func Joins(rules *messages.KeyRules) bool {
 	return rules.GetBusy() == messages.BusyJoin || rules.GetCache() > 0
 }
 
+// Merges reports whether a new call can follow, replace or postpone another.
+func Merges(rules *messages.KeyRules) bool {
+	return Joins(rules) || rules.GetBusy() == messages.BusyReplace || rules.GetDebounce() > 0
+}
+
 // Busy reports whether the key's open calls have reached its limit.
 func (k *Key) Busy(rules *messages.KeyRules) bool {
 	limit := k.Limit(rules)
-	return limit > 0 && k.Permits+k.Waiting >= limit
+	return limit > 0 && k.Running()+k.Waiting >= limit
 }
 
 // RateText returns the rate limit that applies to the key, as configured.
@@ -59,7 +64,7 @@ func (k *Key) Blocked(rules *messages.KeyRules) (reason string, until int64) {
 	if k.Paused {
 		return Paused, 0
 	}
-	if limit := k.Limit(rules); limit > 0 && k.Permits >= limit && !k.canExtendChain() {
+	if limit := k.Limit(rules); limit > 0 && k.Running() >= limit && !k.canExtendChain() {
 		return AtLimit, 0
 	}
 	if k.QuietAt != 0 {

@@ -9,10 +9,39 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// ClassOf returns the name of a method's class.
+// ClassOf returns the name of a method's class. For another socket, it returns the name that stands for its keys.
 func ClassOf(k *socket.Socket) Name {
+	if k.Class == 0 && !k.Config.Kind.Method() {
+		return Name{Processor: k.Config.Processor, Class: shard.KeysOf(k.ID)}
+	}
 	class, _ := messages.SplitMethod(k.Config.Function)
 	return Name{Processor: k.Config.Processor, Class: class}
+}
+
+// IsKeys reports whether the name stands for the keys of a socket.
+func (n Name) IsKeys() bool {
+	_, ok := shard.SocketOfKeys(n.Class)
+	return ok
+}
+
+// Scope returns the scope of the mailboxes, if the partition has the class or the socket.
+func (n Name) Scope(view kv.View) (uint32, bool) {
+	if id, isKeys := shard.SocketOfKeys(n.Class); isKeys {
+		if k, ok := socket.Load(view, id, nil); ok {
+			return k.Number, true
+		}
+	} else if class, ok := actor.FindClass(view, n.Processor, n.Class); ok {
+		return class.Scope, true
+	}
+	return 0, false
+}
+
+// HasState reports whether the partition has the state of an actor or a key.
+func HasState(view kv.View, id keyed.ID) bool {
+	if id.IsActor() {
+		return actor.Exists(view, id)
+	}
+	return keyed.Load(view, id).IsHere()
 }
 
 // Elsewhere returns a refusal unless an actor's current state is in this partition. It names the partition to
@@ -23,10 +52,10 @@ func Elsewhere(view kv.View, name Name, actorID string, writes, formerLacks bool
 		return nil
 	}
 	t, here, owner, former := c.Transit(view, actorID), c.Here, c.Owner(actorID), c.FormerOwner(actorID)
-	class, hasClass := actor.FindClass(view, name.Processor, name.Class)
-	exists := hasClass && actor.Exists(view, keyed.ID{Scope: class.Scope, Name: actorID})
+	scope, hasClass := name.Scope(view)
+	exists := hasClass && HasState(view, keyed.ID{Scope: scope, Name: actorID})
 	// A late request from the new owner can queue an actor that has already left.
-	isLeaving := t.Leaves != 0 && (exists || hasClass && !keyed.Load(view, keyed.ID{Scope: class.Scope, Name: actorID}).Idle())
+	isLeaving := t.Leaves != 0 && (exists || hasClass && keyed.Load(view, keyed.ID{Scope: scope, Name: actorID}).IsHere())
 	mayBeAtFormer := owner == here && former != here && c.Unfinished&Bit(former) != 0 && !exists
 	switch {
 	case writes && (t.Frozen || t.Receiving):

@@ -1,5 +1,6 @@
 // Package move stores where the actors of a spread class belong, and which of them are on their way.
-// Package moves transfers them. This package also indexes relayed calls.
+// Package moves transfers them. A socket's mailbox keys have the same records, under the name from shard.KeysOf.
+// This package also indexes relayed calls.
 //
 // Store keys, where CLASS is a processor's ID and a class's name, and ACTOR is CLASS and an actor's ID:
 //
@@ -189,6 +190,12 @@ func (c *Class) Transit(view kv.View, actor string) *Transit {
 		}
 	}
 	return t
+}
+
+// IsInTransit reports whether an actor has a record. It is cheaper than loading the class.
+func (n Name) IsInTransit(view kv.View, actor string) bool {
+	_, ok := view.Get(n.actorKey(transits, actor))
+	return ok
 }
 
 // SaveTransit writes an actor's record, or deletes it if nothing is left to do. The caller saves the class.

@@ -16,7 +16,7 @@ func (c *Class) Version() uint32 { return uint32(len(c.Route.GetWidths())) }
 
 // OwnerAt returns the partition that owns an actor under the route with a version.
 func (c *Class) OwnerAt(version uint32, actor string) messages.GroupID {
-	return shard.ForActor(c.Route.Partitions[:c.Route.Widths[version-1]], actor)
+	return shard.BucketIn(c.Route, actor).Owner(c.Route.Partitions[:c.Route.Widths[version-1]])
 }
 
 // Owner returns the partition that gets an actor's new calls.
