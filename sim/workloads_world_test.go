@@ -31,6 +31,9 @@ func TestFocusedRunsHaveNoViolations(t *testing.T) {
 			if w.name == "moves" && !slices.Contains(Seen(r.History), checkers.NoteActorMoved) {
 				t.Error("no actor has moved")
 			}
+			if w.name == "moves" && !slices.Contains(Seen(r.History), checkers.NoteKeyMoved) {
+				t.Error("no key has moved")
+			}
 			for _, word := range evidence[w.name] {
 				if r.History.Count(word) == 0 {
 					t.Errorf("the history has no note %q", word)

@@ -21,6 +21,7 @@ type Socket struct {
 	Partition messages.GroupID
 	Spread    []messages.GroupID // the other shards that have ever owned its calls
 	Method    bool               // its calls run at their actors' owners
+	Keyed     bool               // or at those of their mailbox keys
 	Plugs     []Plug
 	Inputs    []string // the arguments that its gate waits for; none: it has no gate
 	ByRun     []bool   // by input: it is joined with the others of which this is said only if it is of the same run

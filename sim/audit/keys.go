@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/rate"
 	"github.com/elasticcode/flow/sim/standin"
@@ -26,7 +27,7 @@ type keys struct {
 type mailbox struct {
 	waiting []*tracked      // undelayed calls of clients that have not started, in order of arrival
 	holders []*tracked      // calls that have started and not stopped
-	started int64           // the log time of the last first start
+	started Event           // the last first start
 	passed  map[string]bool // the keys that have started a call during this key's wait for its turn
 }
 
@@ -71,9 +72,30 @@ func (ks *keys) observe(c *tracked) {
 		ks.checkChain(c, m)
 	case *messages.Complete:
 		ks.checkCommitOrder(c, m)
+	case *messages.MoveActors:
+		ks.checkReleases(m)
 	case *messages.Ended, LeaseEnded:
 		if c != nil && c.stopped && ks.of[c.id] != nil {
 			ks.of[c.id].remove(c)
+		}
+	}
+}
+
+// checkReleases checks that each arriving key counts its calls in other shards. A wrong count rarely exceeds the
+// limit, because that also needs free slots.
+func (ks *keys) checkReleases(m *messages.MoveActors) {
+	socket, areKeys := shard.SocketOfKeys(m.Class)
+	for _, a := range m.Released {
+		box := ks.scopes[socket][a.Data.ActorId]
+		if !areKeys || a.Key == nil || box == nil {
+			continue
+		}
+		var counted uint64
+		for _, left := range a.Key.Running {
+			counted += left.Calls
+		}
+		if running := uint64(len(box.holders)); counted < running { // it can also count a call whose end follows it
+			ks.report(PromisePermits, "key %s of %s arrives with %d running calls, but has %d", a.Data.ActorId, ks.sockets[socket].GetName(), counted, running)
 		}
 	}
 }
@@ -114,22 +136,41 @@ func (ks *keys) start(c *tracked, s *messages.Start) {
 		ks.report(PromisePermits, "call %s of %s starts while call %s holds key %s (limit %d)", c.id, k.Name, box.holders[0].id, name, limit)
 	}
 	pace, _ := rate.Parse(k.Keys.GetRate()) // the model has validated it
-	if gap := ks.Now - box.started; !pace.None() && gap < pace.Each().Microseconds()-paceSlack {
+	if gap := ks.since(box.started); !pace.None() && gap < pace.Each().Microseconds()-paceSlack {
 		ks.report(PromisePermits, "call %s of %s starts %d µs after the previous call of key %s (rate %s)", c.id, k.Name, gap, name, k.Keys.Rate)
 	}
 	box.remove(c)
-	ks.of[c.id], box.holders, box.started = box, append(box.holders, c), ks.Now
+	ks.of[c.id], box.holders, box.started = box, append(box.holders, c), ks.Event
 	if limit > 0 || !pace.None() {
 		return // other keys may be blocked
 	}
 	for _, other := range slices.Sorted(maps.Keys(scope)) {
-		if waits := scope[other]; waits != box && len(waits.waiting) > 0 {
+		if waits := scope[other]; waits != box && len(waits.waiting) > 0 && ks.takesTurnsHere(k, other, waits) {
 			if waits.passed[name] {
 				ks.report(PromiseFairness, "key %s of %s starts two calls while key %s waits", name, k.Name, other)
 			}
 			waits.passed[name] = true
 		}
 	}
+}
+
+// since returns the microseconds since an event. The logs of two shards have different clocks, so a key that has
+// moved keeps its rate either by those or by the true time.
+func (ks *keys) since(e Event) int64 {
+	if e.Partition != 0 && e.Partition != ks.Partition {
+		return max(ks.Now-e.Now, (ks.At-e.At)/1000)
+	}
+	return ks.Now - e.Now
+}
+
+// takesTurnsHere reports whether a waiting key competes in the current partition. Turns hold within each shard, and
+// a key that has ever changed its owner may be waiting for its move.
+func (ks *keys) takesTurnsHere(k *messages.ConfigureSocket, name string, box *mailbox) bool {
+	if k.Route == nil {
+		return true
+	}
+	bucket := shard.BucketIn(k.Route, name)
+	return box.waiting[0].id.Partition() == ks.Partition && bucket.Owner(shard.Owners(k.Route)) == ks.Partition && len(shard.FormerOwners(k.Route, bucket)) == 0
 }
 
 func (ks *keys) finish() {

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/standin"
 )
@@ -21,6 +22,9 @@ const absent = "-"
 func (t *timeline) arrivals() iter.Seq2[Actor, *messages.MovedActor] {
 	m, _ := t.What.(*messages.MoveActors)
 	return func(yield func(Actor, *messages.MovedActor) bool) {
+		if _, areKeys := shard.SocketOfKeys(m.GetClass()); areKeys {
+			return
+		}
 		for _, a := range m.GetActors() {
 			isAccount := slices.Contains(standin.Accounts(), a.Data.ActorId) // clients edit the other actors
 			if isAccount && !a.Continues && !yield(Actor{m.Processor, a.Data.ActorId}, a) {

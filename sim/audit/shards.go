@@ -63,7 +63,7 @@ func (c *check) messageID(from messages.CallID, p Plug, target *Socket) messages
 }
 
 // relayed checks that a relayed call ran nothing, and has the request and the outcome of one call in another
-// shard. That is home, unless the call is a method.
+// shard. That is home, unless the call is a method or has a key.
 func (c *check) relayed(m *messages.Call) {
 	if !IsRelayed(m) {
 		return
@@ -71,7 +71,7 @@ func (c *check) relayed(m *messages.Call) {
 	id, leaderID := messages.CallIDFrom(m.Id), messages.CallIDFrom(m.Leader)
 	c.due[leaderID] = true
 	switch leader := c.calls[leaderID]; {
-	case leader == nil || !bytes.Equal(leader.RelayOf, m.Id) || !c.plan[m.Socket].Method && leaderID.Partition() != c.plan[m.Socket].Partition:
+	case leader == nil || !bytes.Equal(leader.RelayOf, m.Id) || !c.plan[m.Socket].Method && !c.plan[m.Socket].Keyed && leaderID.Partition() != c.plan[m.Socket].Partition:
 		c.say("call %s of %s is relayed to %s, which is missing, not at home, or the relay of another call", id, c.name(m.Socket), leaderID)
 	case m.Attempt > 0:
 		c.say("call %s of %s was relayed, but also ran", id, c.name(m.Socket))
@@ -102,10 +102,10 @@ func recordsOf(events []Event) map[messages.CallID]*messages.Call {
 	return records
 }
 
-// childID returns the ID of the call that a turn requests. A method goes to its actor's owner, which the request
-// does not name.
+// childID returns the ID of the call that a turn requests. It goes to the owner of its actor or key, which the
+// request does not name.
 func (t *timeline) childID(parent messages.CallID, seed []byte, m *messages.Request) messages.CallID {
-	if k := t.sockets[m.Socket]; k.GetKind().Method() {
+	if k := t.sockets[m.Socket]; k.GetKind().Method() || k.GetKeys() != nil {
 		for _, partition := range k.Route.GetPartitions() {
 			if id := messages.ChildID(parent, seed, m.Digest, m.Ordinal, messages.GroupID(partition)); t.records[id] != nil {
 				return id

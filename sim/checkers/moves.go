@@ -16,12 +16,16 @@ import (
 	"github.com/elasticcode/flow/sim/standin"
 )
 
-const promiseMovesEnd = "after the faults all moves of actors finish"
+const promiseMovesEnd = "after the faults all moves of actors and keys finish"
 
 // Notes for what only the logs show.
 const (
 	NoteActorMoved = "an actor moved to another shard"
 	NoteActorBusy  = "a call kept an actor at its former owner"
+
+	NoteKeyMoved    = "a mailbox key moved to another shard"
+	NoteKeyInvited  = "a busy key had its calls relayed to its former owner"
+	NotePermitFreed = "the end of a call followed its key"
 )
 
 // checkSurveys checks that no list or export had an actor twice. Package audit checks their states as reads.

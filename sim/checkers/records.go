@@ -185,7 +185,7 @@ func planOf(all []*replayed) (audit.Plan, map[string]int64) {
 						continue
 					}
 					sockets[m.Socket] = m
-					plan[m.Socket] = &audit.Socket{ID: m.Socket, Name: m.Name, Partition: p.group, Spread: spread(m), Method: m.Kind.Method(), Inputs: inputs(m), ByRun: byRun(m)}
+					plan[m.Socket] = &audit.Socket{ID: m.Socket, Name: m.Name, Partition: p.group, Spread: spread(m), Method: m.Kind.Method(), Keyed: m.Route.GetKey() != nil, Inputs: inputs(m), ByRun: byRun(m)}
 				case *messages.ConfigureProcessor:
 					processors[m.Processor] = m
 				}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/audit"
 )
@@ -83,8 +84,12 @@ func shardNotes(events []audit.Event) (notes History) {
 		case *messages.Ended:
 			note(NoteRelayed, audit.IsRelayed(m.Call))
 		case *messages.MoveActors:
-			note(NoteActorMoved, len(m.Actors) > 0)
-			note(NoteActorBusy, len(m.Busy) > 0)
+			_, areKeys := shard.SocketOfKeys(m.Class)
+			note(NoteActorMoved, !areKeys && len(m.Actors) > 0)
+			note(NoteActorBusy, !areKeys && len(m.Busy) > 0)
+			note(NoteKeyMoved, areKeys && len(m.Actors) > 0)
+			note(NoteKeyInvited, len(m.Invited) > 0)
+			note(NotePermitFreed, len(m.Freed) > 0)
 		}
 	}
 	return notes

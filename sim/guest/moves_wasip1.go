@@ -71,6 +71,27 @@ func (l load) moveActors(ctx context.Context) {
 	}
 }
 
+// moveKeys repeatedly sends a socket with keys home or spreads it, between the calls of one key.
+func (l load) moveKeys(ctx context.Context) {
+	c := l.connect()
+	defer c.Close()
+	rng := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	atHome := map[string]bool{}
+	for n := 0; ; n++ {
+		if l.think(movePause); !time.Now().Before(l.until) {
+			return
+		}
+		before, after := standin.MovingKey(rng)
+		atHome[before.Target] = !atHome[before.Target]
+		ids := sendLane(ctx, c, before.Target, fmt.Sprintf("mk%d-0", n), dataOf(before), nil)
+		setHome(ctx, c, before.Target, atHome[before.Target])
+		ids = append(ids, sendLane(ctx, c, after.Target, fmt.Sprintf("mk%d-1", n), dataOf(after), nil)...)
+		for _, id := range ids {
+			l.look(ctx, c, id)
+		}
+	}
+}
+
 // A survey visits the ID and the state of each actor of a class.
 type survey func(ctx context.Context, c *client.Client, class string, visit func(id, state string)) error
 

@@ -60,6 +60,7 @@ func (l load) stateful(ctx context.Context) {
 	}
 	if l.flow.Shards > 1 {
 		clients.Go(func() { l.moveActors(ctx) })
+		clients.Go(func() { l.moveKeys(ctx) })
 	}
 	finished := make(chan struct{})
 	go func() {
@@ -153,6 +154,9 @@ func submit(ctx context.Context, c *client.Client, a standin.Action, key string)
 		return sendLane(ctx, c, a.Target, key, data, a.Policy)
 	}
 	r, err := c.SubmitBatch(ctx, &messages.SubmitBatchRequest{Socket: a.Target, Data: data, Id: key, Policy: a.Policy, RunTags: runTags})
+	if messages.CodeOf(err) == messages.ErrorCode_SPREAD_CLASS { // as the SDKs do
+		return sendLane(ctx, c, a.Target, key, data, a.Policy)
+	}
 	if err != nil {
 		twin.Note(fmt.Sprintf("unknown %s %v", key, kind(err)))
 		return nil

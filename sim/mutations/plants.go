@@ -248,6 +248,7 @@ func mutations() []mutation {
 		{bug: plant.KeyLookupSkipped, workload: "shards"},
 		{bug: plant.MarkerMissing, corpus: "long/moves.json"},
 		{bug: plant.ActorLeavesWithCall, corpus: "long/moves.json"},
+		{bug: plant.KeyForgetsRunning, corpus: "long/moves.json"},
 		{bug: plant.ExportOfHomeAlone, corpus: "long/moves.json"},
 		{bug: plant.HashGrantsAccess, pkg: "internal/api", test: "TestHashGrantsNoAccess", story: true},
 

@@ -30,3 +30,17 @@ func Holding(rng *rand.Rand, processor string) Action {
 	call := arguments(pick(g, silent...), []Step{{Do: doSleep, Millis: 100 + g.millis(200)}})
 	return Action{Verb: Submit, Target: processor + "." + Hold, Calls: []*messages.Arguments{call}}
 }
+
+// MovingKey returns two series of calls for one key of a socket, which a move should separate. Half of the time, the
+// socket runs two calls of a key, so that the key leaves the first series behind.
+func MovingKey(rng *rand.Rand) (before, after Action) {
+	g := &generator{rng: rng}
+	socket, key := "bank.double", pick(g, Accounts()...)
+	if g.oneIn(2) {
+		socket = pick(g, "shop.single", "bank.paced", "shop.joined", "shop.replaced", "bank.debounced", "bank.cached")
+	}
+	series := func() Action {
+		return Action{Verb: Submit, Target: socket, Calls: []*messages.Arguments{arguments(key, "x"), arguments(key, "y")}}
+	}
+	return series(), series()
+}
