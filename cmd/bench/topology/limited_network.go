@@ -182,8 +182,8 @@ func (w *limitedNetwork) addPlacement(ctx context.Context, r *report.Report) err
 func (w *limitedNetwork) order(load workload) request {
 	return func(ctx context.Context, caller int) error {
 		m := &messages.RunRequest{Socket: appName(caller/w.servers%w.apps) + "." + load.socket}
-		if load.isMethod {
-			m.Positional = []string{strconv.Quote(strconv.Itoa(rand.IntN(customers)))}
+		if load.keys > 0 {
+			m.Positional = []string{strconv.Quote(strconv.Itoa(rand.IntN(load.keys)))}
 		}
 		m.Positional = append(m.Positional, harness.UniquePayload(orderBytes))
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -34,17 +35,19 @@ var layouts = []layout{
 // workload is a function of testdata/orders.
 type workload struct {
 	name, socket string
-	isMethod     bool
-	fromSource   bool // a Kafka source makes the calls
+	keys         int    // the number of actors or tenants, of which the first argument names one; 0 for none
+	fromSource   bool   // a Kafka source makes the calls
+	target       string // replaces that of shards to three
 }
 
-var methods = workload{name: "methods", socket: "orders.Customer.buy", isMethod: true}
+var methods = workload{name: "methods", socket: "orders.Customer.buy", keys: customers}
 
 var workloads = []workload{
 	{name: "tasks", socket: "orders.price"},
 	methods,
+	{name: "tenants", socket: "orders.quote", keys: 1000, target: " (target 200%)"},
 	{name: "steps", socket: "orders.fulfil"},
-	{name: "source", socket: methods.socket, isMethod: true, fromSource: true},
+	{name: "source", socket: methods.socket, keys: customers, fromSource: true},
 }
 
 // comparisons are the reported ratios of two rows' rates.
@@ -110,6 +113,9 @@ func addMedians(r *report.Report, load workload, rates map[cell][]float64) {
 	}
 	for _, c := range comparisons {
 		values, baselines := rates[cell{c.row, load.name}], rates[cell{c.to, load.name}]
+		if c.row == "shards" && c.to == "three" {
+			c.target = cmp.Or(load.target, c.target)
+		}
 		if len(values) > 0 && len(baselines) > 0 {
 			addMedianRatio(r, fmt.Sprintf("%s, %s / %s%s", load.name, described[c.row], described[c.to], c.target), values, baselines)
 		}

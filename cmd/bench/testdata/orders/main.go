@@ -1,4 +1,4 @@
-// This program has a task, an actor and a durable function that each receive the text of an order.
+// This program has two tasks, an actor and a durable function that each receive the text of an order.
 package main
 
 import (
@@ -8,6 +8,13 @@ import (
 )
 
 func price(_ context.Context, order string) (int, error) { return len(order), nil }
+
+type request struct {
+	Tenant string `json:"tenant"`
+	Order  string `json:"order"`
+}
+
+func quote(ctx context.Context, r request) (int, error) { return price(ctx, r.Order) }
 
 type customer struct{ Last string }
 
@@ -29,6 +36,7 @@ func fulfil(d *flow.Durable, order string) (size int, err error) {
 func main() {
 	flow.Main(
 		flow.HandleTask("orders.price", price),
+		flow.HandleTask("orders.quote", quote, flow.Per("tenant"), flow.KeyConcurrency(1)),
 		flow.HandleMethod("orders.Customer.buy", (*customer).buy),
 		flow.HandleDurable("orders.fulfil", fulfil),
 	)
