@@ -13203,6 +13203,7 @@ type ConfigureLimits struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
 	Limits        []*DeclaredLimit       `protobuf:"bytes,2,rep,name=limits,proto3" json:"limits,omitempty"`       // sorted by name
+	Home          uint32                 `protobuf:"varint,3,opt,name=home,proto3" json:"home,omitempty"`          // the partition that counts them, unless that is the receiver; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13251,6 +13252,860 @@ func (x *ConfigureLimits) GetLimits() []*DeclaredLimit {
 	return nil
 }
 
+func (x *ConfigureLimits) GetHome() uint32 {
+	if x != nil {
+		return x.Home
+	}
+	return 0
+}
+
+// ChangePlaces reports to a processor's home what another shard's calls need of a shared limit. It needs Level080.
+type ChangePlaces struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Limit         string                 `protobuf:"bytes,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	From          uint32                 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"` // the sender's partition
+	Changes       []*PlaceChange         `protobuf:"bytes,4,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangePlaces) Reset() {
+	*x = ChangePlaces{}
+	mi := &file_messages_commands_proto_msgTypes[128]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangePlaces) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangePlaces) ProtoMessage() {}
+
+func (x *ChangePlaces) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[128]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangePlaces.ProtoReflect.Descriptor instead.
+func (*ChangePlaces) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+}
+
+func (x *ChangePlaces) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ChangePlaces) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *ChangePlaces) GetFrom() uint32 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *ChangePlaces) GetChanges() []*PlaceChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+// PlaceChange is one step of ChangePlaces. Its numbers are positions of calls, unless a comment says otherwise.
+type PlaceChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Change:
+	//
+	//	*PlaceChange_Wanted
+	//	*PlaceChange_Recounted
+	//	*PlaceChange_Started
+	//	*PlaceChange_Declined
+	//	*PlaceChange_Ended
+	//	*PlaceChange_Resumed
+	//	*PlaceChange_Cost
+	//	*PlaceChange_Pause
+	//	*PlaceChange_Erased
+	//	*PlaceChange_Blocked
+	Change        isPlaceChange_Change `protobuf_oneof:"change"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceChange) Reset() {
+	*x = PlaceChange{}
+	mi := &file_messages_commands_proto_msgTypes[129]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceChange) ProtoMessage() {}
+
+func (x *PlaceChange) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[129]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceChange.ProtoReflect.Descriptor instead.
+func (*PlaceChange) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+}
+
+func (x *PlaceChange) GetChange() isPlaceChange_Change {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *PlaceChange) GetWanted() *StandIn {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Wanted); ok {
+			return x.Wanted
+		}
+	}
+	return nil
+}
+
+func (x *PlaceChange) GetRecounted() *StandIn {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Recounted); ok {
+			return x.Recounted
+		}
+	}
+	return nil
+}
+
+func (x *PlaceChange) GetStarted() uint64 {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Started); ok {
+			return x.Started
+		}
+	}
+	return 0
+}
+
+func (x *PlaceChange) GetDeclined() uint64 {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Declined); ok {
+			return x.Declined
+		}
+	}
+	return 0
+}
+
+func (x *PlaceChange) GetEnded() uint64 {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Ended); ok {
+			return x.Ended
+		}
+	}
+	return 0
+}
+
+func (x *PlaceChange) GetResumed() uint64 {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Resumed); ok {
+			return x.Resumed
+		}
+	}
+	return 0
+}
+
+func (x *PlaceChange) GetCost() *PlaceCost {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Cost); ok {
+			return x.Cost
+		}
+	}
+	return nil
+}
+
+func (x *PlaceChange) GetPause() *PlacePause {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Pause); ok {
+			return x.Pause
+		}
+	}
+	return nil
+}
+
+func (x *PlaceChange) GetErased() string {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Erased); ok {
+			return x.Erased
+		}
+	}
+	return ""
+}
+
+func (x *PlaceChange) GetBlocked() *PlaceCaller {
+	if x != nil {
+		if x, ok := x.Change.(*PlaceChange_Blocked); ok {
+			return x.Blocked
+		}
+	}
+	return nil
+}
+
+type isPlaceChange_Change interface {
+	isPlaceChange_Change()
+}
+
+type PlaceChange_Wanted struct {
+	Wanted *StandIn `protobuf:"bytes,1,opt,name=wanted,proto3,oneof"` // a call waits, or has a place that an emptied home must count again
+}
+
+type PlaceChange_Recounted struct {
+	Recounted *StandIn `protobuf:"bytes,2,opt,name=recounted,proto3,oneof"` // has only seq and calls
+}
+
+type PlaceChange_Started struct {
+	Started uint64 `protobuf:"varint,3,opt,name=started,proto3,oneof"` // the call has used its grant
+}
+
+type PlaceChange_Declined struct {
+	Declined uint64 `protobuf:"varint,4,opt,name=declined,proto3,oneof"` // it could not, so its queue gets no grants until it is resumed
+}
+
+type PlaceChange_Ended struct {
+	Ended uint64 `protobuf:"varint,5,opt,name=ended,proto3,oneof"` // it neither waits nor runs any more
+}
+
+type PlaceChange_Resumed struct {
+	Resumed uint64 `protobuf:"varint,6,opt,name=resumed,proto3,oneof"` // the sender's number of a queue whose first call can start now
+}
+
+type PlaceChange_Cost struct {
+	Cost *PlaceCost `protobuf:"bytes,7,opt,name=cost,proto3,oneof"`
+}
+
+type PlaceChange_Pause struct {
+	Pause *PlacePause `protobuf:"bytes,8,opt,name=pause,proto3,oneof"`
+}
+
+type PlaceChange_Erased struct {
+	Erased string `protobuf:"bytes,9,opt,name=erased,proto3,oneof"` // the key of an erased call
+}
+
+type PlaceChange_Blocked struct {
+	Blocked *PlaceCaller `protobuf:"bytes,10,opt,name=blocked,proto3,oneof"`
+}
+
+func (*PlaceChange_Wanted) isPlaceChange_Change() {}
+
+func (*PlaceChange_Recounted) isPlaceChange_Change() {}
+
+func (*PlaceChange_Started) isPlaceChange_Change() {}
+
+func (*PlaceChange_Declined) isPlaceChange_Change() {}
+
+func (*PlaceChange_Ended) isPlaceChange_Change() {}
+
+func (*PlaceChange_Resumed) isPlaceChange_Change() {}
+
+func (*PlaceChange_Cost) isPlaceChange_Change() {}
+
+func (*PlaceChange_Pause) isPlaceChange_Change() {}
+
+func (*PlaceChange_Erased) isPlaceChange_Change() {}
+
+func (*PlaceChange_Blocked) isPlaceChange_Change() {}
+
+// PlaceCaller asks whether the blocked caller of a new call has a place.
+type PlaceCaller struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // the new call's position
+	Caller        []byte                 `protobuf:"bytes,2,opt,name=caller,proto3" json:"caller,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceCaller) Reset() {
+	*x = PlaceCaller{}
+	mi := &file_messages_commands_proto_msgTypes[130]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceCaller) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceCaller) ProtoMessage() {}
+
+func (x *PlaceCaller) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[130]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceCaller.ProtoReflect.Descriptor instead.
+func (*PlaceCaller) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+}
+
+func (x *PlaceCaller) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *PlaceCaller) GetCaller() []byte {
+	if x != nil {
+		return x.Caller
+	}
+	return nil
+}
+
+// StandIn represents a call in a shared limit of its processor's home. Both partitions store it.
+type StandIn struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Seq      uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"`       // the call's position in its shard
+	Number   uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"` // distinguishes the stand-ins that one call has had
+	Call     []byte                 `protobuf:"bytes,3,opt,name=call,proto3" json:"call,omitempty"`
+	Socket   string                 `protobuf:"bytes,4,opt,name=socket,proto3" json:"socket,omitempty"` // id
+	Key      string                 `protobuf:"bytes,5,opt,name=key,proto3" json:"key,omitempty"`       // in the limit
+	Queue    uint64                 `protobuf:"varint,6,opt,name=queue,proto3" json:"queue,omitempty"`  // the shard's number of the call's queue
+	Priority int32                  `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
+	Calls    uint64                 `protobuf:"varint,8,opt,name=calls,proto3" json:"calls,omitempty"`              // the call, and those after it in its mailbox key
+	Received int64                  `protobuf:"varint,9,opt,name=received,proto3" json:"received,omitempty"`        // as in Call
+	Retry    bool                   `protobuf:"varint,10,opt,name=retry,proto3" json:"retry,omitempty"`             // the call has had an attempt
+	Step     string                 `protobuf:"bytes,11,opt,name=step,proto3" json:"step,omitempty"`                // the name of a step
+	Estimate *int64                 `protobuf:"varint,12,opt,name=estimate,proto3,oneof" json:"estimate,omitempty"` // unless the call has the cost of its socket
+	Grant    *PlaceGrant            `protobuf:"bytes,14,opt,name=grant,proto3" json:"grant,omitempty"`
+	Started  bool                   `protobuf:"varint,15,opt,name=started,proto3" json:"started,omitempty"`
+	// Only home sets these.
+	SocketNumber  uint32 `protobuf:"varint,16,opt,name=socket_number,json=socketNumber,proto3" json:"socket_number,omitempty"` // 0 if home lacks the socket
+	After         uint64 `protobuf:"varint,17,opt,name=after,proto3" json:"after,omitempty"`                                   // the position of home's latest call when the stand-in arrived
+	Arrival       uint64 `protobuf:"varint,18,opt,name=arrival,proto3" json:"arrival,omitempty"`                               // orders the stand-ins
+	Paces         []byte `protobuf:"bytes,19,opt,name=paces,proto3" json:"paces,omitempty"`                                    // the use of the rates before and after the grant
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StandIn) Reset() {
+	*x = StandIn{}
+	mi := &file_messages_commands_proto_msgTypes[131]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StandIn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StandIn) ProtoMessage() {}
+
+func (x *StandIn) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[131]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StandIn.ProtoReflect.Descriptor instead.
+func (*StandIn) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+}
+
+func (x *StandIn) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *StandIn) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *StandIn) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *StandIn) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *StandIn) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *StandIn) GetQueue() uint64 {
+	if x != nil {
+		return x.Queue
+	}
+	return 0
+}
+
+func (x *StandIn) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *StandIn) GetCalls() uint64 {
+	if x != nil {
+		return x.Calls
+	}
+	return 0
+}
+
+func (x *StandIn) GetReceived() int64 {
+	if x != nil {
+		return x.Received
+	}
+	return 0
+}
+
+func (x *StandIn) GetRetry() bool {
+	if x != nil {
+		return x.Retry
+	}
+	return false
+}
+
+func (x *StandIn) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *StandIn) GetEstimate() int64 {
+	if x != nil && x.Estimate != nil {
+		return *x.Estimate
+	}
+	return 0
+}
+
+func (x *StandIn) GetGrant() *PlaceGrant {
+	if x != nil {
+		return x.Grant
+	}
+	return nil
+}
+
+func (x *StandIn) GetStarted() bool {
+	if x != nil {
+		return x.Started
+	}
+	return false
+}
+
+func (x *StandIn) GetSocketNumber() uint32 {
+	if x != nil {
+		return x.SocketNumber
+	}
+	return 0
+}
+
+func (x *StandIn) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *StandIn) GetArrival() uint64 {
+	if x != nil {
+		return x.Arrival
+	}
+	return 0
+}
+
+func (x *StandIn) GetPaces() []byte {
+	if x != nil {
+		return x.Paces
+	}
+	return nil
+}
+
+// PlaceCost replaces the estimate of an attempt with its real cost.
+type PlaceCost struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Charge        *Charge                `protobuf:"bytes,2,opt,name=charge,proto3" json:"charge,omitempty"`
+	Cost          int64                  `protobuf:"varint,3,opt,name=cost,proto3" json:"cost,omitempty"`
+	Socket        string                 `protobuf:"bytes,4,opt,name=socket,proto3" json:"socket,omitempty"` // the id of the socket whose estimate follows the cost, if any
+	Step          string                 `protobuf:"bytes,5,opt,name=step,proto3" json:"step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceCost) Reset() {
+	*x = PlaceCost{}
+	mi := &file_messages_commands_proto_msgTypes[132]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceCost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceCost) ProtoMessage() {}
+
+func (x *PlaceCost) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[132]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceCost.ProtoReflect.Descriptor instead.
+func (*PlaceCost) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+}
+
+func (x *PlaceCost) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *PlaceCost) GetCharge() *Charge {
+	if x != nil {
+		return x.Charge
+	}
+	return nil
+}
+
+func (x *PlaceCost) GetCost() int64 {
+	if x != nil {
+		return x.Cost
+	}
+	return 0
+}
+
+func (x *PlaceCost) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *PlaceCost) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+// PlacePause is the pause that a snooze has requested.
+type PlacePause struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	Scope         string                 `protobuf:"bytes,2,opt,name=scope,proto3" json:"scope,omitempty"`  // as Snooze.pause
+	Delay         int64                  `protobuf:"varint,3,opt,name=delay,proto3" json:"delay,omitempty"` // microseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlacePause) Reset() {
+	*x = PlacePause{}
+	mi := &file_messages_commands_proto_msgTypes[133]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlacePause) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlacePause) ProtoMessage() {}
+
+func (x *PlacePause) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[133]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlacePause.ProtoReflect.Descriptor instead.
+func (*PlacePause) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+}
+
+func (x *PlacePause) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *PlacePause) GetScope() string {
+	if x != nil {
+		return x.Scope
+	}
+	return ""
+}
+
+func (x *PlacePause) GetDelay() int64 {
+	if x != nil {
+		return x.Delay
+	}
+	return 0
+}
+
+// GrantPlaces gives places of a shared limit to the calls of another shard than home. It needs Level080.
+type GrantPlaces struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Limit         string                 `protobuf:"bytes,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	To            uint32                 `protobuf:"varint,3,opt,name=to,proto3" json:"to,omitempty"` // the receiver's partition
+	Grants        []*PlaceGrant          `protobuf:"bytes,4,rep,name=grants,proto3" json:"grants,omitempty"`
+	Resumed       bool                   `protobuf:"varint,5,opt,name=resumed,proto3" json:"resumed,omitempty"`              // this is the response to PlaceChange.resumed
+	Late          bool                   `protobuf:"varint,6,opt,name=late,proto3" json:"late,omitempty"`                    // the message has waited too long in the outbox, so the grants must not be used
+	Deadlocked    []uint64               `protobuf:"varint,7,rep,packed,name=deadlocked,proto3" json:"deadlocked,omitempty"` // the positions of the calls that fail, because their blocked callers have a place
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GrantPlaces) Reset() {
+	*x = GrantPlaces{}
+	mi := &file_messages_commands_proto_msgTypes[134]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GrantPlaces) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GrantPlaces) ProtoMessage() {}
+
+func (x *GrantPlaces) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[134]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GrantPlaces.ProtoReflect.Descriptor instead.
+func (*GrantPlaces) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+}
+
+func (x *GrantPlaces) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *GrantPlaces) GetLimit() string {
+	if x != nil {
+		return x.Limit
+	}
+	return ""
+}
+
+func (x *GrantPlaces) GetTo() uint32 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
+func (x *GrantPlaces) GetGrants() []*PlaceGrant {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+func (x *GrantPlaces) GetResumed() bool {
+	if x != nil {
+		return x.Resumed
+	}
+	return false
+}
+
+func (x *GrantPlaces) GetLate() bool {
+	if x != nil {
+		return x.Late
+	}
+	return false
+}
+
+func (x *GrantPlaces) GetDeadlocked() []uint64 {
+	if x != nil {
+		return x.Deadlocked
+	}
+	return nil
+}
+
+// PlaceGrant lets one attempt start.
+type PlaceGrant struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Seq           uint64                 `protobuf:"varint,1,opt,name=seq,proto3" json:"seq,omitempty"` // as in StandIn
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	At            int64                  `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"` // microseconds
+	Charge        *Charge                `protobuf:"bytes,4,opt,name=charge,proto3" json:"charge,omitempty"`
+	Rate          string                 `protobuf:"bytes,5,opt,name=rate,proto3" json:"rate,omitempty"` // the rates that apply, with their overrides
+	CostRate      string                 `protobuf:"bytes,6,opt,name=cost_rate,json=costRate,proto3" json:"cost_rate,omitempty"`
+	KeyRate       string                 `protobuf:"bytes,7,opt,name=key_rate,json=keyRate,proto3" json:"key_rate,omitempty"`
+	KeyCostRate   string                 `protobuf:"bytes,8,opt,name=key_cost_rate,json=keyCostRate,proto3" json:"key_cost_rate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlaceGrant) Reset() {
+	*x = PlaceGrant{}
+	mi := &file_messages_commands_proto_msgTypes[135]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlaceGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlaceGrant) ProtoMessage() {}
+
+func (x *PlaceGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[135]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlaceGrant.ProtoReflect.Descriptor instead.
+func (*PlaceGrant) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+}
+
+func (x *PlaceGrant) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *PlaceGrant) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *PlaceGrant) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *PlaceGrant) GetCharge() *Charge {
+	if x != nil {
+		return x.Charge
+	}
+	return nil
+}
+
+func (x *PlaceGrant) GetRate() string {
+	if x != nil {
+		return x.Rate
+	}
+	return ""
+}
+
+func (x *PlaceGrant) GetCostRate() string {
+	if x != nil {
+		return x.CostRate
+	}
+	return ""
+}
+
+func (x *PlaceGrant) GetKeyRate() string {
+	if x != nil {
+		return x.KeyRate
+	}
+	return ""
+}
+
+func (x *PlaceGrant) GetKeyCostRate() string {
+	if x != nil {
+		return x.KeyCostRate
+	}
+	return ""
+}
+
 // OverrideLimit changes a shared limit, or one of its keys. It needs LevelSharedLimits.
 type OverrideLimit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -13268,7 +14123,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13280,7 +14135,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13293,7 +14148,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -13364,7 +14219,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13376,7 +14231,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13389,7 +14244,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -13419,7 +14274,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13431,7 +14286,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13444,7 +14299,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -13507,7 +14362,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13519,7 +14374,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13532,7 +14387,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Changes) GetBase() string {
@@ -13736,7 +14591,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13748,7 +14603,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13761,7 +14616,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -13795,7 +14650,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13807,7 +14662,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13820,7 +14675,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -13844,7 +14699,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13856,7 +14711,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13869,7 +14724,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -13983,7 +14838,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13995,7 +14850,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14008,7 +14863,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -14240,7 +15095,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14252,7 +15107,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14265,7 +15120,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -14349,7 +15204,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14361,7 +15216,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14374,7 +15229,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -14473,7 +15328,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14485,7 +15340,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14498,7 +15353,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -14673,7 +15528,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14685,7 +15540,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14698,7 +15553,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -14859,7 +15714,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14871,7 +15726,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14884,7 +15739,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -15015,7 +15870,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15027,7 +15882,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15040,7 +15895,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -15106,7 +15961,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15118,7 +15973,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15131,7 +15986,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -15179,7 +16034,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15191,7 +16046,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15204,7 +16059,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -15229,7 +16084,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15241,7 +16096,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15254,7 +16109,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -15318,7 +16173,7 @@ type Repetition struct {
 
 func (x *Repetition) Reset() {
 	*x = Repetition{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15330,7 +16185,7 @@ func (x *Repetition) String() string {
 func (*Repetition) ProtoMessage() {}
 
 func (x *Repetition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15343,7 +16198,7 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
 func (*Repetition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Repetition) GetNote() string {
@@ -15435,7 +16290,7 @@ type CopiedHead struct {
 
 func (x *CopiedHead) Reset() {
 	*x = CopiedHead{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15447,7 +16302,7 @@ func (x *CopiedHead) String() string {
 func (*CopiedHead) ProtoMessage() {}
 
 func (x *CopiedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15460,7 +16315,7 @@ func (x *CopiedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedHead.ProtoReflect.Descriptor instead.
 func (*CopiedHead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *CopiedHead) GetRerunOf() []byte {
@@ -15544,7 +16399,7 @@ type CopiedRecorder struct {
 
 func (x *CopiedRecorder) Reset() {
 	*x = CopiedRecorder{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15556,7 +16411,7 @@ func (x *CopiedRecorder) String() string {
 func (*CopiedRecorder) ProtoMessage() {}
 
 func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15569,7 +16424,7 @@ func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedRecorder.ProtoReflect.Descriptor instead.
 func (*CopiedRecorder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *CopiedRecorder) GetId() []byte {
@@ -15600,7 +16455,7 @@ type CopiedEntry struct {
 
 func (x *CopiedEntry) Reset() {
 	*x = CopiedEntry{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15612,7 +16467,7 @@ func (x *CopiedEntry) String() string {
 func (*CopiedEntry) ProtoMessage() {}
 
 func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15625,7 +16480,7 @@ func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEntry.ProtoReflect.Descriptor instead.
 func (*CopiedEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *CopiedEntry) GetArguments() *Arguments {
@@ -15677,7 +16532,7 @@ type CopiedPosition struct {
 
 func (x *CopiedPosition) Reset() {
 	*x = CopiedPosition{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15689,7 +16544,7 @@ func (x *CopiedPosition) String() string {
 func (*CopiedPosition) ProtoMessage() {}
 
 func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15702,7 +16557,7 @@ func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedPosition.ProtoReflect.Descriptor instead.
 func (*CopiedPosition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *CopiedPosition) GetTopic() []byte {
@@ -15752,7 +16607,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15764,7 +16619,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15777,7 +16632,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *JournalPiece) GetFrom() uint32 {
@@ -15814,7 +16669,7 @@ type SetHeir struct {
 
 func (x *SetHeir) Reset() {
 	*x = SetHeir{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15826,7 +16681,7 @@ func (x *SetHeir) String() string {
 func (*SetHeir) ProtoMessage() {}
 
 func (x *SetHeir) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15839,7 +16694,7 @@ func (x *SetHeir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHeir.ProtoReflect.Descriptor instead.
 func (*SetHeir) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *SetHeir) GetCall() []byte {
@@ -15880,7 +16735,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15892,7 +16747,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15905,7 +16760,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -15977,7 +16832,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15989,7 +16844,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16002,7 +16857,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -16063,7 +16918,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16075,7 +16930,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16088,7 +16943,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -16193,7 +17048,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16205,7 +17060,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16218,7 +17073,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -16259,7 +17114,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16271,7 +17126,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16284,7 +17139,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -16356,7 +17211,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16368,7 +17223,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16381,7 +17236,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -16418,7 +17273,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16430,7 +17285,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16443,7 +17298,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -16486,7 +17341,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16498,7 +17353,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16511,7 +17366,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -16533,7 +17388,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16545,7 +17400,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16558,7 +17413,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -16593,7 +17448,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16605,7 +17460,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16618,7 +17473,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -16651,7 +17506,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16663,7 +17518,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16676,7 +17531,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -16740,7 +17595,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16752,7 +17607,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16765,7 +17620,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -16799,7 +17654,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16811,7 +17666,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16824,7 +17679,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -16845,7 +17700,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16857,7 +17712,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16870,7 +17725,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -16899,7 +17754,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16911,7 +17766,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16924,7 +17779,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -16959,7 +17814,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16971,7 +17826,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16984,7 +17839,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -17014,7 +17869,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17026,7 +17881,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17039,7 +17894,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -17110,7 +17965,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17122,7 +17977,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17135,7 +17990,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -17366,7 +18221,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17378,7 +18233,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17391,7 +18246,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -17420,7 +18275,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17432,7 +18287,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17445,7 +18300,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -17481,7 +18336,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17493,7 +18348,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17506,7 +18361,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -17545,7 +18400,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17557,7 +18412,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17570,7 +18425,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -17618,7 +18473,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17630,7 +18485,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17643,7 +18498,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -17664,7 +18519,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17676,7 +18531,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17689,7 +18544,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -17709,7 +18564,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17721,7 +18576,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17734,7 +18589,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -17753,7 +18608,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17765,7 +18620,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17778,7 +18633,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -17794,7 +18649,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17806,7 +18661,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17819,7 +18674,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Create) GetObject() *Object {
@@ -17865,7 +18720,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17877,7 +18732,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17890,7 +18745,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *By) GetUser() string {
@@ -17976,7 +18831,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17988,7 +18843,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18001,7 +18856,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Function) GetName() string {
@@ -18137,7 +18992,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18149,7 +19004,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18162,7 +19017,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Parameter) GetName() string {
@@ -18226,7 +19081,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18238,7 +19093,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18251,7 +19106,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Update) GetKind() Kind {
@@ -18380,7 +19235,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18392,7 +19247,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18405,7 +19260,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -18456,7 +19311,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18468,7 +19323,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18481,7 +19336,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -18516,7 +19371,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18528,7 +19383,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18541,7 +19396,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -18575,7 +19430,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18587,7 +19442,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18600,7 +19455,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -18669,7 +19524,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18681,7 +19536,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18694,7 +19549,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -18763,7 +19618,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18775,7 +19630,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18788,7 +19643,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -18848,7 +19703,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18860,7 +19715,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18873,7 +19728,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -18924,7 +19779,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18936,7 +19791,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18949,7 +19804,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -18991,7 +19846,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19003,7 +19858,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19016,7 +19871,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -19046,7 +19901,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19058,7 +19913,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19071,7 +19926,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -19117,7 +19972,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19129,7 +19984,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19142,7 +19997,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -19197,7 +20052,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19209,7 +20064,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19222,7 +20077,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -19244,7 +20099,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19256,7 +20111,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19269,7 +20124,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -19303,7 +20158,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19315,7 +20170,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19328,7 +20183,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -19349,7 +20204,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19361,7 +20216,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19374,7 +20229,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -19411,7 +20266,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19423,7 +20278,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19436,7 +20291,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -19471,7 +20326,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19483,7 +20338,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19496,7 +20351,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -19525,7 +20380,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19537,7 +20392,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19550,7 +20405,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -19578,7 +20433,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19590,7 +20445,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19603,7 +20458,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Point) GetX() int32 {
@@ -19635,7 +20490,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19647,7 +20502,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19660,7 +20515,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -19741,7 +20596,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19753,7 +20608,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19766,7 +20621,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Report) GetNode() string {
@@ -19832,7 +20687,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19844,7 +20699,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19857,7 +20712,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -19965,7 +20820,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19977,7 +20832,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19990,7 +20845,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -20039,7 +20894,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20051,7 +20906,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20064,7 +20919,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -20085,7 +20940,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20097,7 +20952,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20110,7 +20965,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -20131,7 +20986,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20143,7 +20998,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20156,7 +21011,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -20176,7 +21031,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20188,7 +21043,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20201,7 +21056,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -20225,7 +21080,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20237,7 +21092,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20250,7 +21105,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Replica) GetNode() string {
@@ -20301,7 +21156,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20313,7 +21168,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20326,7 +21181,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -20393,7 +21248,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20405,7 +21260,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20418,7 +21273,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -20530,7 +21385,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20542,7 +21397,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20555,7 +21410,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Location) GetPath() string {
@@ -20609,7 +21464,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20621,7 +21476,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20634,7 +21489,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -20815,7 +21670,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20827,7 +21682,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20840,7 +21695,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -20860,7 +21715,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20872,7 +21727,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20885,7 +21740,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -20911,7 +21766,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20923,7 +21778,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20936,7 +21791,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -21007,7 +21862,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21019,7 +21874,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21032,7 +21887,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -21074,7 +21929,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21086,7 +21941,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21099,7 +21954,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -21128,7 +21983,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21140,7 +21995,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21153,7 +22008,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Completed) GetStale() bool {
@@ -21197,7 +22052,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21209,7 +22064,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21222,7 +22077,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -21277,7 +22132,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21289,7 +22144,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21302,7 +22157,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -21405,7 +22260,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21417,7 +22272,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21430,7 +22285,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Start) GetSession() string {
@@ -21742,7 +22597,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21754,7 +22609,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21767,7 +22622,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -21819,7 +22674,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21831,7 +22686,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21844,7 +22699,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *Abort) GetSession() string {
@@ -21896,7 +22751,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21908,7 +22763,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21921,7 +22776,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -21977,7 +22832,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21989,7 +22844,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22002,7 +22857,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -22080,7 +22935,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22092,7 +22947,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22105,7 +22960,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -22152,7 +23007,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22164,7 +23019,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22177,7 +23032,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -22217,7 +23072,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22229,7 +23084,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22242,7 +23097,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -22263,7 +23118,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22275,7 +23130,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22288,7 +23143,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -22316,7 +23171,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22328,7 +23183,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22341,7 +23196,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -22371,7 +23226,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22383,7 +23238,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22396,7 +23251,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -22428,7 +23283,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22440,7 +23295,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22453,7 +23308,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{234}
+	return file_messages_commands_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *MapInfo) GetName() string {
@@ -22500,7 +23355,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22512,7 +23367,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22525,7 +23380,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{235}
+	return file_messages_commands_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *MapRange) GetMap() string {
@@ -22590,7 +23445,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22602,7 +23457,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22615,7 +23470,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{236}
+	return file_messages_commands_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -22642,7 +23497,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22654,7 +23509,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22667,7 +23522,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{237}
+	return file_messages_commands_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -22687,7 +23542,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22699,7 +23554,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22712,7 +23567,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{238}
+	return file_messages_commands_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -22732,7 +23587,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22744,7 +23599,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22757,7 +23612,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{239}
+	return file_messages_commands_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -22776,7 +23631,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22788,7 +23643,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22801,7 +23656,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{240}
+	return file_messages_commands_proto_rawDescGZIP(), []int{248}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -22814,7 +23669,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22826,7 +23681,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22839,7 +23694,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{241}
+	return file_messages_commands_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -22868,7 +23723,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22880,7 +23735,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22893,7 +23748,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{242}
+	return file_messages_commands_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -22951,7 +23806,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22963,7 +23818,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22976,7 +23831,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{243}
+	return file_messages_commands_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *AppSocket) GetName() string {
@@ -23010,7 +23865,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23022,7 +23877,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23035,7 +23890,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{244}
+	return file_messages_commands_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -23079,7 +23934,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23091,7 +23946,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23104,7 +23959,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{245}
+	return file_messages_commands_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -23153,7 +24008,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23165,7 +24020,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23178,7 +24033,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{246}
+	return file_messages_commands_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -23255,7 +24110,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23267,7 +24122,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23280,7 +24135,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{247}
+	return file_messages_commands_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -23309,7 +24164,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23321,7 +24176,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23334,7 +24189,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{248}
+	return file_messages_commands_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -23354,7 +24209,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23366,7 +24221,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23379,7 +24234,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{249}
+	return file_messages_commands_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -23402,7 +24257,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23414,7 +24269,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23427,7 +24282,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{250}
+	return file_messages_commands_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -23470,7 +24325,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23482,7 +24337,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23495,7 +24350,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{251}
+	return file_messages_commands_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -24714,10 +25569,84 @@ const file_messages_commands_proto_rawDesc = "" +
 	"undeclared\x18\a \x01(\bR\n" +
 	"undeclared\x12\x1c\n" +
 	"\tcost_rate\x18\xa2\a \x01(\tR\bcostRate\x12#\n" +
-	"\rkey_cost_rate\x18\xa3\a \x01(\tR\vkeyCostRate\"m\n" +
+	"\rkey_cost_rate\x18\xa3\a \x01(\tR\vkeyCostRate\"\x81\x01\n" +
 	"\x0fConfigureLimits\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12.\n" +
-	"\x06limits\x18\x02 \x03(\v2\x16.flow.v1.DeclaredLimitR\x06limits:\f\x8a\xb5\x18\b\bP\x10\x01\x18\x00 \x01\"\xb6\x02\n" +
+	"\x06limits\x18\x02 \x03(\v2\x16.flow.v1.DeclaredLimitR\x06limits\x12\x12\n" +
+	"\x04home\x18\x03 \x01(\rR\x04home:\f\x8a\xb5\x18\b\bP\x10\x01\x18\x00 \x01\"\x94\x01\n" +
+	"\fChangePlaces\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\tR\x05limit\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\rR\x04from\x12.\n" +
+	"\achanges\x18\x04 \x03(\v2\x14.flow.v1.PlaceChangeR\achanges:\f\x8a\xb5\x18\b\b0\x10\x01\x18\x00 \x01\"\x86\x03\n" +
+	"\vPlaceChange\x12*\n" +
+	"\x06wanted\x18\x01 \x01(\v2\x10.flow.v1.StandInH\x00R\x06wanted\x120\n" +
+	"\trecounted\x18\x02 \x01(\v2\x10.flow.v1.StandInH\x00R\trecounted\x12\x1a\n" +
+	"\astarted\x18\x03 \x01(\x04H\x00R\astarted\x12\x1c\n" +
+	"\bdeclined\x18\x04 \x01(\x04H\x00R\bdeclined\x12\x16\n" +
+	"\x05ended\x18\x05 \x01(\x04H\x00R\x05ended\x12\x1a\n" +
+	"\aresumed\x18\x06 \x01(\x04H\x00R\aresumed\x12(\n" +
+	"\x04cost\x18\a \x01(\v2\x12.flow.v1.PlaceCostH\x00R\x04cost\x12+\n" +
+	"\x05pause\x18\b \x01(\v2\x13.flow.v1.PlacePauseH\x00R\x05pause\x12\x18\n" +
+	"\x06erased\x18\t \x01(\tH\x00R\x06erased\x120\n" +
+	"\ablocked\x18\n" +
+	" \x01(\v2\x14.flow.v1.PlaceCallerH\x00R\ablockedB\b\n" +
+	"\x06change\"7\n" +
+	"\vPlaceCaller\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
+	"\x06caller\x18\x02 \x01(\fR\x06caller\"\xdd\x03\n" +
+	"\aStandIn\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
+	"\x04call\x18\x03 \x01(\fR\x04call\x12\x16\n" +
+	"\x06socket\x18\x04 \x01(\tR\x06socket\x12\x10\n" +
+	"\x03key\x18\x05 \x01(\tR\x03key\x12\x14\n" +
+	"\x05queue\x18\x06 \x01(\x04R\x05queue\x12\x1a\n" +
+	"\bpriority\x18\a \x01(\x05R\bpriority\x12\x14\n" +
+	"\x05calls\x18\b \x01(\x04R\x05calls\x12\x1a\n" +
+	"\breceived\x18\t \x01(\x03R\breceived\x12\x14\n" +
+	"\x05retry\x18\n" +
+	" \x01(\bR\x05retry\x12\x12\n" +
+	"\x04step\x18\v \x01(\tR\x04step\x12\x1f\n" +
+	"\bestimate\x18\f \x01(\x03H\x00R\bestimate\x88\x01\x01\x12)\n" +
+	"\x05grant\x18\x0e \x01(\v2\x13.flow.v1.PlaceGrantR\x05grant\x12\x18\n" +
+	"\astarted\x18\x0f \x01(\bR\astarted\x12#\n" +
+	"\rsocket_number\x18\x10 \x01(\rR\fsocketNumber\x12\x14\n" +
+	"\x05after\x18\x11 \x01(\x04R\x05after\x12\x18\n" +
+	"\aarrival\x18\x12 \x01(\x04R\aarrival\x12\x14\n" +
+	"\x05paces\x18\x13 \x01(\fR\x05pacesB\v\n" +
+	"\t_estimate\"\x86\x01\n" +
+	"\tPlaceCost\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12'\n" +
+	"\x06charge\x18\x02 \x01(\v2\x0f.flow.v1.ChargeR\x06charge\x12\x12\n" +
+	"\x04cost\x18\x03 \x01(\x03R\x04cost\x12\x16\n" +
+	"\x06socket\x18\x04 \x01(\tR\x06socket\x12\x12\n" +
+	"\x04step\x18\x05 \x01(\tR\x04step\"J\n" +
+	"\n" +
+	"PlacePause\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05scope\x18\x02 \x01(\tR\x05scope\x12\x14\n" +
+	"\x05delay\x18\x03 \x01(\x03R\x05delay\"\xda\x01\n" +
+	"\vGrantPlaces\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\tR\x05limit\x12\x0e\n" +
+	"\x02to\x18\x03 \x01(\rR\x02to\x12+\n" +
+	"\x06grants\x18\x04 \x03(\v2\x13.flow.v1.PlaceGrantR\x06grants\x12\x18\n" +
+	"\aresumed\x18\x05 \x01(\bR\aresumed\x12\x12\n" +
+	"\x04late\x18\x06 \x01(\bR\x04late\x12\x1e\n" +
+	"\n" +
+	"deadlocked\x18\a \x03(\x04R\n" +
+	"deadlocked:\f\x8a\xb5\x18\b\b1\x10\x01\x18\x00 \x01\"\xdf\x01\n" +
+	"\n" +
+	"PlaceGrant\x12\x10\n" +
+	"\x03seq\x18\x01 \x01(\x04R\x03seq\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x0e\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\x12'\n" +
+	"\x06charge\x18\x04 \x01(\v2\x0f.flow.v1.ChargeR\x06charge\x12\x12\n" +
+	"\x04rate\x18\x05 \x01(\tR\x04rate\x12\x1b\n" +
+	"\tcost_rate\x18\x06 \x01(\tR\bcostRate\x12\x19\n" +
+	"\bkey_rate\x18\a \x01(\tR\akeyRate\x12\"\n" +
+	"\rkey_cost_rate\x18\b \x01(\tR\vkeyCostRate\"\xb6\x02\n" +
 	"\rOverrideLimit\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x15\n" +
@@ -25756,7 +26685,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 253)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 261)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -25900,157 +26829,165 @@ var file_messages_commands_proto_goTypes = []any{
 	(*PruneIndexes)(nil),        // 139: flow.v1.PruneIndexes
 	(*DeclaredLimit)(nil),       // 140: flow.v1.DeclaredLimit
 	(*ConfigureLimits)(nil),     // 141: flow.v1.ConfigureLimits
-	(*OverrideLimit)(nil),       // 142: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 143: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 144: flow.v1.RemoveClass
-	(*Changes)(nil),             // 145: flow.v1.Changes
-	(*AskReply)(nil),            // 146: flow.v1.AskReply
-	(*JournalRef)(nil),          // 147: flow.v1.JournalRef
-	(*Reminder)(nil),            // 148: flow.v1.Reminder
-	(*Request)(nil),             // 149: flow.v1.Request
-	(*SendCall)(nil),            // 150: flow.v1.SendCall
-	(*AppendItems)(nil),         // 151: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 152: flow.v1.TurnInput
-	(*Turn)(nil),                // 153: flow.v1.Turn
-	(*TurnStart)(nil),           // 154: flow.v1.TurnStart
-	(*StepStart)(nil),           // 155: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 156: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 157: flow.v1.Orphan
-	(*RerunCall)(nil),           // 158: flow.v1.RerunCall
-	(*Repetition)(nil),          // 159: flow.v1.Repetition
-	(*CopiedHead)(nil),          // 160: flow.v1.CopiedHead
-	(*CopiedRecorder)(nil),      // 161: flow.v1.CopiedRecorder
-	(*CopiedEntry)(nil),         // 162: flow.v1.CopiedEntry
-	(*CopiedPosition)(nil),      // 163: flow.v1.CopiedPosition
-	(*JournalPiece)(nil),        // 164: flow.v1.JournalPiece
-	(*SetHeir)(nil),             // 165: flow.v1.SetHeir
-	(*RewindCall)(nil),          // 166: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 167: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 168: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 169: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 170: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 171: flow.v1.RetryNow
-	(*Resolution)(nil),          // 172: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 173: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 174: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 175: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 176: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 177: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 178: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 179: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 180: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 181: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 182: flow.v1.Found
-	(*NodeInfo)(nil),            // 183: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 184: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 185: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 186: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 187: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 188: flow.v1.EndRepair
-	(*SetForming)(nil),          // 189: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 190: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 191: flow.v1.Rebalance
-	(*Create)(nil),              // 192: flow.v1.Create
-	(*By)(nil),                  // 193: flow.v1.By
-	(*Function)(nil),            // 194: flow.v1.Function
-	(*Parameter)(nil),           // 195: flow.v1.Parameter
-	(*Update)(nil),              // 196: flow.v1.Update
-	(*Delete)(nil),              // 197: flow.v1.Delete
-	(*StoreCommit)(nil),         // 198: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 199: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 200: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 201: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 202: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 203: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 204: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 205: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 206: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 207: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 208: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 209: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 210: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 211: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 212: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 213: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 214: flow.v1.SocketPlace
-	(*Point)(nil),               // 215: flow.v1.Point
-	(*ModelChange)(nil),         // 216: flow.v1.ModelChange
-	(*Report)(nil),              // 217: flow.v1.Report
-	(*DeploymentReport)(nil),    // 218: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 219: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 220: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 221: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 222: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 223: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 224: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 225: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 226: flow.v1.ErrorInfo
-	(*Location)(nil),            // 227: flow.v1.Location
-	(*Reply)(nil),               // 228: flow.v1.Reply
-	(*Replies)(nil),             // 229: flow.v1.Replies
-	(*ChunkPut)(nil),            // 230: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 231: flow.v1.Enqueued
-	(*Changed)(nil),             // 232: flow.v1.Changed
-	(*Deliveries)(nil),          // 233: flow.v1.Deliveries
-	(*Completed)(nil),           // 234: flow.v1.Completed
-	(*CallReply)(nil),           // 235: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 236: flow.v1.DeadLetter
-	(*Start)(nil),               // 237: flow.v1.Start
-	(*Spacing)(nil),             // 238: flow.v1.Spacing
-	(*Abort)(nil),               // 239: flow.v1.Abort
-	(*ImportActors)(nil),        // 240: flow.v1.ImportActors
-	(*ActorData)(nil),           // 241: flow.v1.ActorData
-	(*DueReminder)(nil),         // 242: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 243: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 244: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 245: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 246: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 247: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 248: flow.v1.MapInfo
-	(*MapRange)(nil),            // 249: flow.v1.MapRange
-	(*MapPage)(nil),             // 250: flow.v1.MapPage
-	(*Notified)(nil),            // 251: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 252: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 253: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 254: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 255: flow.v1.Ended
-	(*Manifest)(nil),            // 256: flow.v1.Manifest
-	(*AppSocket)(nil),           // 257: flow.v1.AppSocket
-	(*Progress)(nil),            // 258: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 259: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 260: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 261: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 262: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 263: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 264: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 265: flow.v1.LeaseBlobs
-	nil,                         // 266: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 267: flow.v1.FunctionKind
-	(*Code)(nil),                // 268: flow.v1.Code
-	(*ExternalCode)(nil),        // 269: flow.v1.ExternalCode
-	(*Object)(nil),              // 270: flow.v1.Object
-	(*Setting)(nil),             // 271: flow.v1.Setting
-	(*Webhook)(nil),             // 272: flow.v1.Webhook
-	(ArgumentKind)(0),           // 273: flow.v1.ArgumentKind
-	(Kind)(0),                   // 274: flow.v1.Kind
-	(*StoredCommit)(nil),        // 275: flow.v1.StoredCommit
-	(*Socket)(nil),              // 276: flow.v1.Socket
-	(*BuildProblem)(nil),        // 277: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 278: flow.v1.BackupStatus
+	(*ChangePlaces)(nil),        // 142: flow.v1.ChangePlaces
+	(*PlaceChange)(nil),         // 143: flow.v1.PlaceChange
+	(*PlaceCaller)(nil),         // 144: flow.v1.PlaceCaller
+	(*StandIn)(nil),             // 145: flow.v1.StandIn
+	(*PlaceCost)(nil),           // 146: flow.v1.PlaceCost
+	(*PlacePause)(nil),          // 147: flow.v1.PlacePause
+	(*GrantPlaces)(nil),         // 148: flow.v1.GrantPlaces
+	(*PlaceGrant)(nil),          // 149: flow.v1.PlaceGrant
+	(*OverrideLimit)(nil),       // 150: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 151: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 152: flow.v1.RemoveClass
+	(*Changes)(nil),             // 153: flow.v1.Changes
+	(*AskReply)(nil),            // 154: flow.v1.AskReply
+	(*JournalRef)(nil),          // 155: flow.v1.JournalRef
+	(*Reminder)(nil),            // 156: flow.v1.Reminder
+	(*Request)(nil),             // 157: flow.v1.Request
+	(*SendCall)(nil),            // 158: flow.v1.SendCall
+	(*AppendItems)(nil),         // 159: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 160: flow.v1.TurnInput
+	(*Turn)(nil),                // 161: flow.v1.Turn
+	(*TurnStart)(nil),           // 162: flow.v1.TurnStart
+	(*StepStart)(nil),           // 163: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 164: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 165: flow.v1.Orphan
+	(*RerunCall)(nil),           // 166: flow.v1.RerunCall
+	(*Repetition)(nil),          // 167: flow.v1.Repetition
+	(*CopiedHead)(nil),          // 168: flow.v1.CopiedHead
+	(*CopiedRecorder)(nil),      // 169: flow.v1.CopiedRecorder
+	(*CopiedEntry)(nil),         // 170: flow.v1.CopiedEntry
+	(*CopiedPosition)(nil),      // 171: flow.v1.CopiedPosition
+	(*JournalPiece)(nil),        // 172: flow.v1.JournalPiece
+	(*SetHeir)(nil),             // 173: flow.v1.SetHeir
+	(*RewindCall)(nil),          // 174: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 175: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 176: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 177: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 178: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 179: flow.v1.RetryNow
+	(*Resolution)(nil),          // 180: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 181: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 182: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 183: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 184: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 185: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 186: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 187: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 188: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 189: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 190: flow.v1.Found
+	(*NodeInfo)(nil),            // 191: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 192: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 193: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 194: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 195: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 196: flow.v1.EndRepair
+	(*SetForming)(nil),          // 197: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 198: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 199: flow.v1.Rebalance
+	(*Create)(nil),              // 200: flow.v1.Create
+	(*By)(nil),                  // 201: flow.v1.By
+	(*Function)(nil),            // 202: flow.v1.Function
+	(*Parameter)(nil),           // 203: flow.v1.Parameter
+	(*Update)(nil),              // 204: flow.v1.Update
+	(*Delete)(nil),              // 205: flow.v1.Delete
+	(*StoreCommit)(nil),         // 206: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 207: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 208: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 209: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 210: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),         // 211: flow.v1.ValuePeriod
+	(*ValueChange)(nil),         // 212: flow.v1.ValueChange
+	(*StagedSettings)(nil),      // 213: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 214: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 215: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 216: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 217: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 218: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 219: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 220: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 221: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 222: flow.v1.SocketPlace
+	(*Point)(nil),               // 223: flow.v1.Point
+	(*ModelChange)(nil),         // 224: flow.v1.ModelChange
+	(*Report)(nil),              // 225: flow.v1.Report
+	(*DeploymentReport)(nil),    // 226: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 227: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 228: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),   // 229: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),        // 230: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 231: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 232: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 233: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 234: flow.v1.ErrorInfo
+	(*Location)(nil),            // 235: flow.v1.Location
+	(*Reply)(nil),               // 236: flow.v1.Reply
+	(*Replies)(nil),             // 237: flow.v1.Replies
+	(*ChunkPut)(nil),            // 238: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 239: flow.v1.Enqueued
+	(*Changed)(nil),             // 240: flow.v1.Changed
+	(*Deliveries)(nil),          // 241: flow.v1.Deliveries
+	(*Completed)(nil),           // 242: flow.v1.Completed
+	(*CallReply)(nil),           // 243: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 244: flow.v1.DeadLetter
+	(*Start)(nil),               // 245: flow.v1.Start
+	(*Spacing)(nil),             // 246: flow.v1.Spacing
+	(*Abort)(nil),               // 247: flow.v1.Abort
+	(*ImportActors)(nil),        // 248: flow.v1.ImportActors
+	(*ActorData)(nil),           // 249: flow.v1.ActorData
+	(*DueReminder)(nil),         // 250: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 251: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 252: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 253: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 254: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 255: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 256: flow.v1.MapInfo
+	(*MapRange)(nil),            // 257: flow.v1.MapRange
+	(*MapPage)(nil),             // 258: flow.v1.MapPage
+	(*Notified)(nil),            // 259: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 260: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 261: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 262: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 263: flow.v1.Ended
+	(*Manifest)(nil),            // 264: flow.v1.Manifest
+	(*AppSocket)(nil),           // 265: flow.v1.AppSocket
+	(*Progress)(nil),            // 266: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 267: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 268: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 269: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 270: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 271: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 272: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 273: flow.v1.LeaseBlobs
+	nil,                         // 274: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 275: flow.v1.FunctionKind
+	(*Code)(nil),                // 276: flow.v1.Code
+	(*ExternalCode)(nil),        // 277: flow.v1.ExternalCode
+	(*Object)(nil),              // 278: flow.v1.Object
+	(*Setting)(nil),             // 279: flow.v1.Setting
+	(*Webhook)(nil),             // 280: flow.v1.Webhook
+	(ArgumentKind)(0),           // 281: flow.v1.ArgumentKind
+	(Kind)(0),                   // 282: flow.v1.Kind
+	(*StoredCommit)(nil),        // 283: flow.v1.StoredCommit
+	(*Socket)(nil),              // 284: flow.v1.Socket
+	(*BuildProblem)(nil),        // 285: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 286: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	21,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	267, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	275, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	25,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	20,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
 	0,   // 8: flow.v1.Call.state:type_name -> flow.v1.CallState
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
 	19,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
-	258, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	266, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	16,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
 	16,  // 13: flow.v1.Call.error:type_name -> flow.v1.Failure
 	14,  // 14: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
@@ -26093,12 +27030,12 @@ var file_messages_commands_proto_depIdxs = []int32{
 	49,  // 51: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
 	28,  // 52: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
 	117, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	152, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	160, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
 	28,  // 55: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	233, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	241, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
 	28,  // 57: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
 	21,  // 58: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	268, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	276, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
 	21,  // 60: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 61: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
 	16,  // 62: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
@@ -26113,24 +27050,24 @@ var file_messages_commands_proto_depIdxs = []int32{
 	6,   // 71: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	16,  // 72: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	15,  // 73: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	145, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	153, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
 	74,  // 75: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	258, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	266, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	73,  // 77: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	268, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	276, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	85,  // 79: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	83,  // 80: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	82,  // 81: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	203, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	211, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
 	84,  // 83: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	84,  // 84: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	268, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	276, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	118, // 86: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	119, // 87: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	195, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	203, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	117, // 89: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	104, // 90: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	267, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	275, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	132, // 92: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	90,  // 93: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
 	132, // 94: flow.v1.Route.key:type_name -> flow.v1.KeyRules
@@ -26141,7 +27078,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	93,  // 99: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
 	93,  // 100: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
 	96,  // 101: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
-	241, // 102: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	249, // 102: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
 	97,  // 103: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
 	94,  // 104: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
 	95,  // 105: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
@@ -26158,7 +27095,7 @@ var file_messages_commands_proto_depIdxs = []int32{
 	113, // 116: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
 	110, // 117: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
 	109, // 118: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	226, // 119: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	234, // 119: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
 	122, // 120: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
 	125, // 121: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
 	28,  // 122: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
@@ -26168,169 +27105,179 @@ var file_messages_commands_proto_depIdxs = []int32{
 	130, // 126: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
 	137, // 127: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
 	136, // 128: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	193, // 129: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	201, // 129: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
 	140, // 130: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	193, // 131: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	149, // 132: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	148, // 133: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	246, // 134: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	26,  // 135: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 136: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	147, // 137: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	147, // 138: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	147, // 139: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	146, // 140: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	62,  // 141: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	147, // 142: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 143: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 144: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 145: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	25,  // 146: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 147: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	28,  // 148: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	21,  // 149: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	268, // 150: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	159, // 151: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
-	8,   // 152: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 153: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 154: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	152, // 155: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	149, // 156: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	62,  // 157: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	147, // 158: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	26,  // 159: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	153, // 160: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	153, // 161: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	155, // 162: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	267, // 163: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	156, // 164: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	20,  // 165: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	28,  // 166: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	267, // 167: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
-	160, // 168: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
-	268, // 169: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
-	161, // 170: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
-	14,  // 171: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
-	152, // 172: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
-	153, // 173: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
-	152, // 174: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
-	163, // 175: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
-	162, // 176: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
-	169, // 177: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 178: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	167, // 179: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	177, // 180: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	193, // 181: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	183, // 182: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	266, // 183: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	269, // 184: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	269, // 185: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	183, // 186: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	270, // 187: flow.v1.Create.object:type_name -> flow.v1.Object
-	194, // 188: flow.v1.Create.functions:type_name -> flow.v1.Function
-	257, // 189: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	193, // 190: flow.v1.Create.by:type_name -> flow.v1.By
-	195, // 191: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	267, // 192: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	271, // 193: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	272, // 194: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	273, // 195: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	274, // 196: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	270, // 197: flow.v1.Update.object:type_name -> flow.v1.Object
-	194, // 198: flow.v1.Update.functions:type_name -> flow.v1.Function
-	257, // 199: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	193, // 200: flow.v1.Update.by:type_name -> flow.v1.By
-	205, // 201: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	274, // 202: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	193, // 203: flow.v1.Delete.by:type_name -> flow.v1.By
-	275, // 204: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	193, // 205: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	193, // 206: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	193, // 207: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	274, // 208: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	245, // 209: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	193, // 210: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	226, // 211: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	203, // 212: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	194, // 213: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	204, // 214: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	276, // 215: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	276, // 216: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	205, // 217: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	193, // 218: flow.v1.Rollback.by:type_name -> flow.v1.By
-	193, // 219: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	211, // 220: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	216, // 221: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	193, // 222: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	214, // 223: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	215, // 224: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	192, // 225: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	196, // 226: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	197, // 227: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	218, // 228: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	270, // 229: flow.v1.Report.workers:type_name -> flow.v1.Object
-	256, // 230: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	277, // 231: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	256, // 232: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	224, // 233: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	278, // 234: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	224, // 235: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 236: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	227, // 237: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 238: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	226, // 239: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	231, // 240: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	232, // 241: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	234, // 242: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	235, // 243: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	229, // 244: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	230, // 245: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	244, // 246: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	116, // 247: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	261, // 248: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	228, // 249: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 250: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	233, // 251: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	270, // 252: flow.v1.Changed.object:type_name -> flow.v1.Object
-	233, // 253: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	270, // 254: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 255: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 256: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	167, // 257: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	170, // 258: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 259: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 260: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 261: flow.v1.Start.again:type_name -> flow.v1.Again
-	268, // 262: flow.v1.Start.code:type_name -> flow.v1.Code
-	267, // 263: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	154, // 264: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	248, // 265: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	20,  // 266: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	238, // 267: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	204, // 268: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	241, // 269: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	242, // 270: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	246, // 271: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 272: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	243, // 273: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	247, // 274: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	247, // 275: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	105, // 276: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 277: flow.v1.Ended.call:type_name -> flow.v1.Call
-	194, // 278: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	257, // 279: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	256, // 280: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	276, // 281: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	259, // 282: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	259, // 283: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	260, // 284: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	260, // 285: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	260, // 286: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	287, // [287:287] is the sub-list for method output_type
-	287, // [287:287] is the sub-list for method input_type
-	287, // [287:287] is the sub-list for extension type_name
-	287, // [287:287] is the sub-list for extension extendee
-	0,   // [0:287] is the sub-list for field type_name
+	143, // 131: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
+	145, // 132: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
+	145, // 133: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
+	146, // 134: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
+	147, // 135: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
+	144, // 136: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
+	149, // 137: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
+	19,  // 138: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
+	149, // 139: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
+	19,  // 140: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
+	201, // 141: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	157, // 142: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	156, // 143: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	254, // 144: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	26,  // 145: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 146: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	155, // 147: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	155, // 148: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	155, // 149: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	154, // 150: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	62,  // 151: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	155, // 152: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 153: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 154: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 155: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	25,  // 156: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 157: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	28,  // 158: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	21,  // 159: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	276, // 160: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	167, // 161: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	8,   // 162: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 163: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 164: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	160, // 165: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	157, // 166: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	62,  // 167: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	155, // 168: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	26,  // 169: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	161, // 170: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	161, // 171: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	163, // 172: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	275, // 173: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	164, // 174: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	20,  // 175: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	28,  // 176: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	275, // 177: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	168, // 178: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	276, // 179: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	169, // 180: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 181: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	160, // 182: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	161, // 183: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	160, // 184: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	171, // 185: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	170, // 186: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	177, // 187: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 188: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	175, // 189: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	185, // 190: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	201, // 191: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	191, // 192: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	274, // 193: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	277, // 194: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	277, // 195: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	191, // 196: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	278, // 197: flow.v1.Create.object:type_name -> flow.v1.Object
+	202, // 198: flow.v1.Create.functions:type_name -> flow.v1.Function
+	265, // 199: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	201, // 200: flow.v1.Create.by:type_name -> flow.v1.By
+	203, // 201: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	275, // 202: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	279, // 203: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	280, // 204: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	281, // 205: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	282, // 206: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	278, // 207: flow.v1.Update.object:type_name -> flow.v1.Object
+	202, // 208: flow.v1.Update.functions:type_name -> flow.v1.Function
+	265, // 209: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	201, // 210: flow.v1.Update.by:type_name -> flow.v1.By
+	213, // 211: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	282, // 212: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	201, // 213: flow.v1.Delete.by:type_name -> flow.v1.By
+	283, // 214: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	201, // 215: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	201, // 216: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	201, // 217: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	282, // 218: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	253, // 219: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	201, // 220: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	234, // 221: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	211, // 222: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	202, // 223: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	212, // 224: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	284, // 225: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	284, // 226: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	213, // 227: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	201, // 228: flow.v1.Rollback.by:type_name -> flow.v1.By
+	201, // 229: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	219, // 230: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	224, // 231: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	201, // 232: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	222, // 233: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	223, // 234: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	200, // 235: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	204, // 236: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	205, // 237: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	226, // 238: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	278, // 239: flow.v1.Report.workers:type_name -> flow.v1.Object
+	264, // 240: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	285, // 241: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	264, // 242: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	232, // 243: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	286, // 244: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	232, // 245: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 246: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	235, // 247: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 248: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	234, // 249: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	239, // 250: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	240, // 251: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	242, // 252: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	243, // 253: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	237, // 254: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	238, // 255: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	252, // 256: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	116, // 257: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	269, // 258: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	236, // 259: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 260: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	241, // 261: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	278, // 262: flow.v1.Changed.object:type_name -> flow.v1.Object
+	241, // 263: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	278, // 264: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 265: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 266: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	175, // 267: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	178, // 268: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 269: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 270: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 271: flow.v1.Start.again:type_name -> flow.v1.Again
+	276, // 272: flow.v1.Start.code:type_name -> flow.v1.Code
+	275, // 273: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	162, // 274: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	256, // 275: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	20,  // 276: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	246, // 277: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	212, // 278: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	249, // 279: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	250, // 280: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	254, // 281: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 282: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	251, // 283: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	255, // 284: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	255, // 285: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	105, // 286: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 287: flow.v1.Ended.call:type_name -> flow.v1.Call
+	202, // 288: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	265, // 289: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	264, // 290: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	284, // 291: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	267, // 292: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	267, // 293: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	268, // 294: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	268, // 295: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	268, // 296: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	297, // [297:297] is the sub-list for method output_type
+	297, // [297:297] is the sub-list for method input_type
+	297, // [297:297] is the sub-list for extension type_name
+	297, // [297:297] is the sub-list for extension extendee
+	0,   // [0:297] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -26354,16 +27301,29 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[118].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[119].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[120].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[128].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[129].OneofWrappers = []any{
+		(*PlaceChange_Wanted)(nil),
+		(*PlaceChange_Recounted)(nil),
+		(*PlaceChange_Started)(nil),
+		(*PlaceChange_Declined)(nil),
+		(*PlaceChange_Ended)(nil),
+		(*PlaceChange_Resumed)(nil),
+		(*PlaceChange_Cost)(nil),
+		(*PlaceChange_Pause)(nil),
+		(*PlaceChange_Erased)(nil),
+		(*PlaceChange_Blocked)(nil),
+	}
 	file_messages_commands_proto_msgTypes[131].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[135].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[136].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[202].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[139].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[143].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[144].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[210].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[214].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[222].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -26381,7 +27341,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   253,
+			NumMessages:   261,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

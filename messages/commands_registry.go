@@ -50,6 +50,8 @@ const (
 	CommandCopySources         CommandType = 42
 	CommandMoveSink            CommandType = 45
 	CommandRemoveSink          CommandType = 46
+	CommandChangePlaces        CommandType = 48
+	CommandGrantPlaces         CommandType = 49
 	CommandConfigureKey        CommandType = 50
 	CommandSetState            CommandType = 51
 	CommandRemoveClass         CommandType = 52
@@ -181,6 +183,8 @@ var commands = [...]description{
 	CommandCopySources:         {make: func() proto.Message { return new(CopySources) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandMoveSink:            {make: func() proto.Message { return new(MoveSink) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRemoveSink:          {make: func() proto.Message { return new(RemoveSink) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandChangePlaces:        {make: func() proto.Message { return new(ChangePlaces) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandGrantPlaces:         {make: func() proto.Message { return new(GrantPlaces) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandConfigureKey:        {make: func() proto.Message { return new(ConfigureKey) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetState:            {make: func() proto.Message { return new(SetState) }, group: CommandGroup_PARTITION, brings: true, repeatable: false, bringsIf: func(m proto.Message) bool { return m.(*SetState).Replace }},
 	CommandRemoveClass:         {make: func() proto.Message { return new(RemoveClass) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -358,6 +362,10 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandMoveSink, true
 	case *RemoveSink:
 		return CommandRemoveSink, true
+	case *ChangePlaces:
+		return CommandChangePlaces, true
+	case *GrantPlaces:
+		return CommandGrantPlaces, true
 	case *ConfigureKey:
 		return CommandConfigureKey, true
 	case *SetState:

@@ -62,6 +62,8 @@ var allSometimes = []sometimes{
 	{"a processor got more shards", begins("sharded ")},
 	{"a client sent a key again", begins("resent ")},
 	{checkers.NoteRelayed, exactly(checkers.NoteRelayed)},
+	{checkers.NoteSlotLent, exactly(checkers.NoteSlotLent)},
+	{checkers.NotePlaceGranted, exactly(checkers.NotePlaceGranted)},
 	{checkers.NoteActorMoved, exactly(checkers.NoteActorMoved)},
 	{checkers.NoteActorBusy, exactly(checkers.NoteActorBusy)},
 	{checkers.NoteKeyMoved, exactly(checkers.NoteKeyMoved)},

@@ -43,6 +43,7 @@ func workloads() []workload {
 		{"moves", 1, 8 * time.Second, interruptMoves, swarmShards},
 		{"matches", 1, 6 * time.Second, oneFailover, swarmShards},
 		{"costs", 1, 6 * time.Second, oneFailover, 0},
+		{"places", 1, 8 * time.Second, interruptMoves, swarmShards},
 	}
 }
 

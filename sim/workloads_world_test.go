@@ -16,7 +16,7 @@ func TestFocusedRunsHaveNoViolations(t *testing.T) {
 	evidence := map[string][]string{ // the notes without which a run has checked nothing
 		"deployments": {"served", "code"}, "gates": {"caused"}, "queues": {"published"}, "leases": {"accepted"},
 		"timers": {"transferred"}, "model": {"did"}, "reads": {"viewed"}, "shards": {"sharded", "resent"},
-		"moves": {"home", "surveyed"}, "matches": {"steered"}, "costs": {"accepted"},
+		"moves": {"home", "surveyed"}, "matches": {"steered"}, "costs": {"accepted"}, "places": {"sharded"},
 	}
 	for _, w := range workloads() {
 		t.Run(w.name, func(t *testing.T) {
@@ -33,6 +33,10 @@ func TestFocusedRunsHaveNoViolations(t *testing.T) {
 			}
 			if w.name == "moves" && !slices.Contains(Seen(r.History), checkers.NoteKeyMoved) {
 				t.Error("no key has moved")
+			}
+			shared := map[string]string{"shards": checkers.NoteSlotLent, "places": checkers.NotePlaceGranted}
+			if note := shared[w.name]; note != "" && !slices.Contains(Seen(r.History), note) {
+				t.Errorf("the history lacks the note %q", note)
 			}
 			for _, word := range evidence[w.name] {
 				if r.History.Count(word) == 0 {

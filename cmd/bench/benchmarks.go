@@ -75,6 +75,8 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	topology.MovingActors,
 	topology.BusyProcessors,
 	topology.OneBusyShard,
+	topology.LimitAcrossShards,
+	topology.BurstAtHome,
 	calls.Backlog,
 	apps.AgentChat,
 }

@@ -88,7 +88,7 @@ func parse(args []string) (harness.Options, error) {
 	f.Int64Var(&o.Scrubbed, "scrubbed", 2e9, "size of the store in 'scrub', in `bytes`")
 	f.Int64Var(&o.Purged, "purged", 2e9, "size of the store in 'purge', in `bytes`")
 	f.StringVar(&o.Scale.Rows, "rows", "", "comma-separated `rows` of 'nine servers': three, nine, apps, shards, crowd, replicas and, with -base-bin, base (default all)")
-	f.StringVar(&o.Scale.Workloads, "workloads", "", "comma-separated `workloads` of 'nine servers': tasks, methods, tenants, steps and source (default all)")
+	f.StringVar(&o.Scale.Workloads, "workloads", "", "comma-separated `workloads` of 'nine servers': tasks, methods, tenants, steps, limited and source (default all)")
 	f.Float64Var(&o.Scale.Quota, "quota", 0.16, "`CPUs` for each server and its workers in 'nine servers' and 'moving actors'")
 	if err := f.Parse(args); err != nil {
 		return o, err

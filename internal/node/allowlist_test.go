@@ -47,7 +47,7 @@ var (
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered CopyAnswer ProbeAnswers AnswerReceived BackfillShard LendSlots CopySources
 		ConfigureClass MoveActors WantActor FinishMove SetLowSpace FindCycle JournalPiece SetHeir
-		ConfigureLimits OverrideLimit PruneLimits ConfigureIndexes PruneIndexes ImportActors RewriteActors ExpectSocket AbandonSockets
+		ConfigureLimits ChangePlaces GrantPlaces OverrideLimit PruneLimits ConfigureIndexes PruneIndexes ImportActors RewriteActors ExpectSocket AbandonSockets
 		BeginRepair EndRepair SetForming ForceFeatureLevel
 		EraseCalls EraseActor EraseRemains BeginErasure FinishErasure RequestPurge RecordPurge RecordErasureBackup
 		Backfill ChangeSchedule FireSchedules TransferSchedules

@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -41,26 +40,11 @@ LANGUAGES = {
     "go": Language(("suite.go", "[]flow.Handler{", "flow.ForAll(flow.Concurrency(100)),"), ("--app=.",), shares_workers=True),
 }
 
-# These patterns and their replacements remove the shared limits from the projects' source.
-WITHOUT_LIMITS = {
-    r"^(\w+) = Limit\(.*": r"\1 = None",
-    r"^const (\w+) = new Limit\(.*": r"const \1 = undefined;",
-    r"^new Limit\(.*|^\t+flow\.HandleLimit\(.*": "",
-    r', shared_limit="single"| sharedLimit=\w+|sharedLimit: "(single|roomy|hourly|tokens)",?|, flow\.SharedLimit\((single|roomy|hourly)\)': "",
-    r"flow\.SharedLimit\(tokens\)": "flow.Cost(60)",  # a variable needs some option
-}
-
-
-def without_limits(source: str) -> str:
-    for pattern, replacement in WITHOUT_LIMITS.items():
-        source = re.sub(pattern, replacement, source, flags=re.MULTILINE)
-    return source
-
 
 class Project:
     """A deployed copy of a language's folder."""
 
-    def __init__(self, node: testing.Node, language: str, replays: bool, concurrent: bool, options: tuple[str, ...], declared: bool = False, limits: bool = True) -> None:
+    def __init__(self, node: testing.Node, language: str, replays: bool, concurrent: bool, options: tuple[str, ...], declared: bool = False) -> None:
         self.node, self.language, self.options = node, language, (*LANGUAGES[language].options, *options)
         self.folder = node.directory / language
         shutil.copytree(HERE / language, self.folder)
@@ -72,8 +56,6 @@ class Project:
             (self.folder / name).write_text((self.folder / name).read_text("utf-8").replace(place, place + setting), "utf-8")
         else:
             self.options += ("--concurrency=2",)
-        if not limits:
-            self.remove_limits()
         if language == "go":
             node.flowcli("sdk", "go", str(self.folder))
         self.marker = uuid.uuid4().hex  # a file that only this copy and its checkouts have
@@ -81,11 +63,6 @@ class Project:
         if replays:
             (self.folder / ".flow-dev").touch()
         self.deploy("first")
-
-    def remove_limits(self) -> None:
-        """Lets durable functions spread over shards. One shared limit would keep them all at home."""
-        for file in (file for file in self.folder.iterdir() if file.suffix in (".py", ".js", ".go")):
-            file.write_text(without_limits(file.read_text("utf-8")), "utf-8")
 
     def processor(self) -> str:
         return self.language

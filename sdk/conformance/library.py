@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
-from driver import HERE, WAIT, Project, until, without_limits
+from driver import HERE, WAIT, Project, until
 
 from elasticcode import Socket, testing
 from elasticcode._testing._node import _free_ports
@@ -20,11 +20,11 @@ FLOWNODE = HERE.parent / "go/flownode"
 ACTIVE = {"running", "leased", "turn", "no_worker", "no_cpu", "starting", "building"}  # the causes of calls that need no timer or request
 
 
-def build(folder: Path, limits: bool = True) -> Path:
+def build(folder: Path) -> Path:
     """Builds the project with a replacement for flow.Main."""
     for file in HERE.glob("go/*.go"):
         source = file.read_text("utf-8").replace("flow.Main(", "serve(")
-        (folder / file.name).write_text(source if limits else without_limits(source), "utf-8")
+        (folder / file.name).write_text(source, "utf-8")
     (folder / "serve.go").write_bytes((FLOWNODE / "testdata/conformance/serve.go").read_bytes())
     subprocess.run(["go", "build", "-ldflags=-s -w", "-o", folder / "suite", *sorted(folder.glob("*.go"))], cwd=FLOWNODE, check=True)
     return folder / "suite"

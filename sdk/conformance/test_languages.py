@@ -27,13 +27,6 @@ from elasticcode import testing  # noqa: E402
 CASES: dict[str, Any] = {f"{file.stem}: {name}": case for file in sorted(HERE.glob("cases/*.yaml")) for name, case in yaml.safe_load(file.read_text("utf-8")).items()}
 LOCAL_REFUSALS: dict[str, dict[str, Any]] = yaml.safe_load((HERE / "local_refusals.yaml").read_text("utf-8"))
 
-# Whether a project declares its shared limits. With shards, they would keep all durable functions at home.
-LIMITS = (False, True) if sharded.APPLIES else (True,)
-
-
-def cases_for(limits: bool) -> dict[str, Any]:
-    return {name: case for name, case in CASES.items() if not sharded.APPLIES or name.startswith(("limits: ", "costs: ")) == limits}
-
 
 def is_exempt(title: str, case: dict[str, Any]) -> bool:
     return sharded.exempts(title, sharded.Reason[case["unsharded"]] if "unsharded" in case else None)
@@ -57,16 +50,14 @@ class Cached(unittest.TestCase):
 
     def test_cases(self) -> None:
         os.environ["FLOW_BIN"] = str(BIN)
-        deployed = 0
-        for limits in LIMITS:
-            with contextlib.ExitStack() as stack:
-                deployed += self.run_cases(start_node(stack, "--test-clock", f"--cpus={2 * len(LANGUAGES)}"), limits)
+        with contextlib.ExitStack() as stack:
+            deployed = self.run_cases(start_node(stack, "--test-clock", f"--cpus={2 * len(LANGUAGES)}"))
         self.assertTrue(deployed, "CASES matches no case")
 
-    def run_cases(self, node: testing.Node, limits: bool) -> int:
+    def run_cases(self, node: testing.Node) -> int:
         """Returns the number of projects that the cases needed."""
         projects: dict[str, Project] = {}
-        for (name, case), language, other in itertools.product(cases_for(limits).items(), self.languages, self.languages):
+        for (name, case), language, other in itertools.product(CASES.items(), self.languages, self.languages):
             title = f"{name} in {language}" + (f" and {other}" if case.get("pairs") else "")
             if (other != language and not case.get("pairs")) or not re.search(os.environ.get("CASES", ""), title):
                 continue
@@ -76,7 +67,7 @@ class Cached(unittest.TestCase):
                 continue
             # A later deployment would use up the raises between two cases.
             for needed in sorted(set(self.languages if sharded.RAISES else (language, other)) - projects.keys()):
-                projects[needed] = Project(node, needed, self.replays, self.concurrent, self.options, self.declared, limits)
+                projects[needed] = Project(node, needed, self.replays, self.concurrent, self.options, self.declared)
             has_gap = {language, other} & case.get("gaps", {}).keys()
             with self.subTest(title), self.assertRaises(AssertionError, msg="a declared gap passes") if has_gap else contextlib.nullcontext():
                 run_case(title, case, projects[language], other)
@@ -107,31 +98,25 @@ class DeclaredConcurrent(Concurrent):
 
 
 class Library(unittest.TestCase):
-    programs: dict[bool, Path]  # by whether it declares the shared limits
+    program: Path
 
     @classmethod
     def setUpClass(cls) -> None:
         os.environ["FLOW_BIN"] = str(BIN)
-        cls.programs = {}
-        for limits in LIMITS:
-            folder = tempfile.TemporaryDirectory()
-            cls.addClassCleanup(folder.cleanup)
-            cls.programs[limits] = build(Path(folder.name), limits)
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        cls.program = build(Path(folder.name))
 
     def run_cases(self, mode: type[Program]) -> None:
-        self.assertTrue(sum(self.run_program(mode, limits) for limits in LIMITS), "CASES matches no case")
-
-    def run_program(self, mode: type[Program], limits: bool) -> int:
-        """Returns the number of cases."""
-        cases = {f"{name} in go": case for name, case in cases_for(limits).items() if mode.supports(case) and re.search(os.environ.get("CASES", ""), f"{name} in go")}
+        cases = {f"{name} in go": case for name, case in CASES.items() if mode.supports(case) and re.search(os.environ.get("CASES", ""), f"{name} in go")}
+        self.assertTrue(cases, "CASES matches no case")
         with contextlib.ExitStack() as stack:
-            project = mode(stack, self.programs[limits])
+            project = mode(stack, self.program)
             for title, case in cases.items():
                 if is_exempt(title, case):
                     continue
                 with self.subTest(title), self.assertRaises(AssertionError, msg="a declared gap passes") if "go" in case.get("gaps", {}) else contextlib.nullcontext():
                     run_case(title, case, project, "go")
-        return len(cases)
 
     def test_embedded(self) -> None:
         self.run_cases(Embedded)

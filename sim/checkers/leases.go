@@ -44,6 +44,8 @@ type ledger struct {
 	pending []proto.Message // effects of the current command that were not followed yet
 	claimed *messages.Start // the turn that a step's outcome has just claimed
 
+	configuredAt map[string]int64 // by processor: the log's time of its last configuration
+
 	delivered map[uint32]uint64 // by sender, the position of the last message in its stream
 }
 
@@ -88,7 +90,7 @@ func checkLeases(all []done) []Violation { return followLog(all).broken }
 
 // followLog returns the ledger of a partition's log.
 func followLog(all []done) *ledger {
-	l := &ledger{ownLimit: map[string]bool{}, loans: loanBook{},
+	l := &ledger{ownLimit: map[string]bool{}, loans: loanBook{}, configuredAt: map[string]int64{},
 		delivered: map[uint32]uint64{}, losses: map[attemptName]loss{}, fenced: map[attemptName]bool{}, most: map[string]int{}, limits: map[string]int{}, alone: map[string]bool{},
 		over: map[messages.NodeID]uint64{}, slots: map[slotName]*ledgerSlot{}, calls: map[messages.CallID]*ledgerCall{}, ordered: map[string]*ledgerOrder{}}
 	for _, d := range all {
@@ -97,6 +99,9 @@ func followLog(all []done) *ledger {
 		l.followEffects(len(l.pending))
 		for _, m := range d.loans {
 			l.loans.sent(m, d.now)
+		}
+		for _, m := range d.loans {
+			l.checkLoan(m)
 		}
 	}
 	return l
@@ -131,12 +136,13 @@ func (l *ledger) command(m proto.Message, reply *messages.Reply) {
 			case *messages.LendSlots:
 				if isNew {
 					l.loans.received(inner)
+					l.emit(inner)
 				}
 			case *messages.ConfigureProcessor:
 				if isNew {
 					l.configure(inner)
 				}
-			case *messages.Answer, *messages.Ask, *messages.SendCall, *messages.MoveActors, *messages.ConfigureClass:
+			case *messages.Answer, *messages.Ask, *messages.SendCall, *messages.MoveActors, *messages.ConfigureClass, *messages.GrantPlaces:
 				if isNew {
 					l.emit(inner)
 				}
@@ -200,7 +206,7 @@ func (l *ledger) configure(m proto.Message) {
 		l.emit(m)
 	case *messages.ConfigureProcessor:
 		l.most[m.Processor], l.limits[m.Processor] = int(m.Concurrency), int(cmp.Or(m.CallLimit, m.Concurrency))
-		l.ownLimit[m.Processor] = m.CallLimit != 0
+		l.ownLimit[m.Processor], l.configuredAt[m.Processor] = m.CallLimit != 0, l.now
 		l.emit(m)
 	case *messages.SetFeatureLevel:
 		l.emit(m)

@@ -74,6 +74,23 @@ func (b loanBook) sent(m sentLoan, now int64) {
 	}
 }
 
+const promiseLoans = "a shard gives away only slots that it has and does not use"
+
+// checkLoan follows all messages of an entry. Together with the check of each start, it shows that the shards never
+// exceed their processor's limit, unless one is silent. An entry may also have lowered the limit after the loan.
+func (l *ledger) checkLoan(m sentLoan) {
+	if a := l.loans.account(m.Processor, m.to); a.borrowed.slots < 0 || a.borrowed.calls < 0 {
+		l.wrong(promiseLoans, "processor %s returns more to partition %d than it has borrowed", m.Processor, m.to)
+	}
+	most := l.most[m.Processor]
+	if m.LentSlots+m.ReturnedSlots == 0 || most == 0 || l.configuredAt[m.Processor] == l.now {
+		return
+	}
+	if left := most + l.loans.balance(m.Processor, l.now).slots; l.holders(m.Processor) > left {
+		l.wrong(promiseLoans, "processor %s gives slots to partition %d and keeps %d, but %d hold calls", m.Processor, m.to, left, l.holders(m.Processor))
+	}
+}
+
 // balance returns what the loans add to a processor's limits. A lender may use what it has recalled long ago,
 // because the log does not show whether the borrower is silent.
 func (b loanBook) balance(processor string, now int64) (sum loanParts) {

@@ -49,3 +49,24 @@ func TestTheLimitOfAShardFollowsItsLoans(t *testing.T) {
 		}
 	}
 }
+
+func TestAShardGivesAwayOnlyItsUnusedSlots(t *testing.T) {
+	start := &messages.Start{Call: messages.NewCallID("a", 1, 0).Bytes(), Session: "n/1", Slot: "s", Attempt: 1}
+	for name, c := range map[string]struct {
+		sent   *messages.LendSlots
+		broken int
+	}{
+		"the unused slot":                {&messages.LendSlots{Processor: "P", LentSlots: 1}, 0},
+		"the busy slot too":              {&messages.LendSlots{Processor: "P", LentSlots: 2}, 1},
+		"a slot that was never borrowed": {&messages.LendSlots{Processor: "P", ReturnedSlots: 1}, 1},
+	} {
+		broken := checkLeases([]done{
+			{now: 1, command: &messages.ConfigureProcessor{Processor: "P", Concurrency: 2}},
+			{now: 2, command: &messages.Grant{Session: "n/1", Slot: "s", Processor: "P", Window: 1}, result: messages.Result{Effects: []proto.Message{start}}},
+			{now: 3, command: &messages.Tick{}, loans: []sentLoan{{2, c.sent}}},
+		})
+		if len(broken) != c.broken {
+			t.Errorf("%s: the ledger reports %v, want %d violations", name, broken, c.broken)
+		}
+	}
+}

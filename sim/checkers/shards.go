@@ -15,6 +15,12 @@ const promiseDivided = "the shards of a processor divide its concurrency"
 // NoteRelayed is added to the history for each call that was relayed to another shard.
 const NoteRelayed = "a call was relayed"
 
+// The notes for each loan of slots and each grant of places that has reached a shard.
+const (
+	NoteSlotLent     = "a shard borrowed a slot"
+	NotePlaceGranted = "a shard was granted a place"
+)
+
 // checkResent checks that a request that is sent again returns its first call.
 func checkResent(h History) (broken []Violation) {
 	first := map[string]string{}
@@ -72,7 +78,7 @@ func checkDivided(meta *replayed, events []audit.Event) (broken []Violation) {
 	return broken
 }
 
-// shardNotes returns notes for relays and moves, which only the logs show.
+// shardNotes returns notes for relays, loans, grants and moves, which only the logs show.
 func shardNotes(events []audit.Event) (notes History) {
 	for _, e := range events {
 		note := func(line string, happened bool) {
@@ -83,6 +89,10 @@ func shardNotes(events []audit.Event) (notes History) {
 		switch m := e.What.(type) {
 		case *messages.Ended:
 			note(NoteRelayed, audit.IsRelayed(m.Call))
+		case *messages.LendSlots:
+			note(NoteSlotLent, m.LentSlots+m.LentCalls > 0)
+		case *messages.GrantPlaces:
+			note(NotePlaceGranted, len(m.Grants) > 0)
 		case *messages.MoveActors:
 			_, areKeys := shard.SocketOfKeys(m.Class)
 			note(NoteActorMoved, !areKeys && len(m.Actors) > 0)

@@ -246,6 +246,8 @@ func mutations() []mutation {
 		{bug: plant.SinkLoops, pkg: "internal/connectors/sink", test: socketSinkWalk},
 		{bug: plant.SendOvertakes, pkg: "internal/api", test: "TestSendKeepsEachSocketsOrderAcrossResends", story: true},
 		{bug: plant.KeyLookupSkipped, workload: "shards"},
+		{bug: plant.LenderKeepsSlot, workload: "shards"},
+		{bug: plant.PlaceFreedOnStart, workload: "places"},
 		{bug: plant.MarkerMissing, corpus: "long/moves.json"},
 		{bug: plant.ActorLeavesWithCall, corpus: "long/moves.json"},
 		{bug: plant.KeyForgetsRunning, corpus: "long/moves.json"},

@@ -47,6 +47,7 @@ var workloads = []workload{
 	methods,
 	{name: "tenants", socket: "orders.quote", keys: 1000, target: " (target 200%)"},
 	{name: "steps", socket: "orders.fulfil"},
+	{name: "limited", socket: "orders.checkout", target: " (target 180%)"},
 	{name: "source", socket: methods.socket, keys: customers, fromSource: true},
 }
 

@@ -66,15 +66,7 @@ func OneBusyShard(ctx context.Context, o harness.Options, dir string, r *report.
 	if err != nil {
 		return err
 	}
-	nap := func(what, processor string) side {
-		return side{what, func(ctx context.Context, _ int) error {
-			call, err := w.Clients[0].Call(ctx, &messages.RunRequest{Socket: processor + ".naps.nap", Positional: []string{"1"}})
-			if err == nil && call.GetResult() != "1" {
-				err = fmt.Errorf("call %s is %s: %v", call.GetId(), call.GetState(), call.GetError())
-			}
-			return err
-		}}
-	}
+	nap := func(what, processor string) side { return side{what, callNap(w, processor+".naps.nap")} }
 	return compareSides(ctx, o, r, cmp.Or(o.InFlight, napCallers), nap("waiting calls in one shard of four", "sharded"), nap("waiting calls without shards", "plain"), "80%")
 }
 

@@ -69,6 +69,7 @@ func (s *Service) Explain(ctx context.Context, request *connect.Request[messages
 		noteIncomplete(ctx, why,
 			s.explainCycle(bounded, id, why),
 			s.explainMoving(bounded, id, why),
+			s.explainSharedLimit(bounded, id, why),
 			s.explainCPU(bounded, id, why),
 			s.explainStuck(bounded, id, why),
 			s.explainLimit(bounded, why),

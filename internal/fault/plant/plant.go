@@ -158,6 +158,12 @@ const (
 	KeyRecordLeaks       Bug = "key-record-leaks"        // an idle key keeps its record
 )
 
+// Bugs in what the shards of a processor share.
+const (
+	LenderKeepsSlot   Bug = "lender-keeps-slot"    // a shard lends a slot without lowering its own limit
+	PlaceFreedOnStart Bug = "place-freed-on-start" // home frees a place when the attempt starts in another shard
+)
+
 // Bugs in the repair of durable calls.
 const (
 	RepairIgnoresCode Bug = "repair-ignores-code" // a repair selects a step whichever code ran it

@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/secrets"
 	"github.com/elasticcode/flow/internal/state/model/servers"
 	"github.com/elasticcode/flow/internal/state/model/shards"
+	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/storage"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
@@ -80,6 +81,7 @@ func (c *change) RaiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 		capacity.AdoptAlone(c)
 	}
 	hadIndexes, hadNodeQueues := store.HasFleet(c), external.HasNodeQueues(c)
+	spannedShards := sharedlimits.SpanShards(c)
 	skippedTicks := o.GetNetwork().FeatureLevel < messages.Level080
 	o.GetNetwork().FeatureLevel = m.Level
 	c.Save(o)
@@ -97,6 +99,9 @@ func (c *change) RaiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 	}
 	for p := messages.Meta + 1; p <= messages.GroupID(o.GetNetwork().Partitions); p++ {
 		c.Send(p, &messages.SetFeatureLevel{Level: m.Level})
+	}
+	if !spannedShards && sharedlimits.SpanShards(c) {
+		sharedlimits.StartSpanning(c)
 	}
 	if store.Counted(c, store.KindCount(messages.Kind_KIND_SINK)) > 0 || storage.WorkflowRetention(c) != nil {
 		connectors.ConfigureWorkflows(c)

@@ -200,7 +200,7 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 	}
 	configuration.CallLimit = capacity.CallLimit(c, o)
 	configuration.Shards = o.GetProcessor().OpenShards
-	if FeatureLevel(c) >= messages.Level080 {
+	if shards.LendSlots(c) {
 		configuration.Lenders = o.GetProcessor().ShardPartitions[:configuration.Shards]
 	}
 	if FeatureLevel(c) >= messages.LevelPins {

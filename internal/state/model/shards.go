@@ -41,7 +41,7 @@ func (c *change) IntroduceProcessor(o *messages.Object, to messages.GroupID) {
 	m := processorConfiguration(c, o)
 	m.Since = c.index
 	c.Send(to, shards.ProcessorIn(m, slices.Index(shard.All(o.GetProcessor()), to)))
-	c.Send(to, &messages.ConfigureLimits{Processor: o.Id, Limits: sharedlimits.Limits(c, o.Id)})
+	c.Send(to, sharedlimits.Configuration(c, o, to))
 	c.Send(to, &messages.ConfigureIndexes{Processor: o.Id, Indexes: classes.Indexes(c, o.Id)})
 }
 

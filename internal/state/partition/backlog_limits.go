@@ -22,6 +22,9 @@ func (t *tallies) countLimited(view kv.View, p *processor.Processor, now int64) 
 		l := limit.Load(view, limit.ID{Processor: p.ID, Name: name})
 		free, counted := freePlaces(&l.Usage, l.Total), map[string]uint64{}
 		for _, q := range l.Queues {
+			if q.Shard != 0 || l.IsAway() && !l.NeedsSlot(q) { // each shard counts its own calls
+				continue
+			}
 			k, _ := socket.Load(view, socket.ID(view, q.Socket), nil)
 			if free == 0 || q.Offers.Len == 0 || !calls.MayStartLimited(k, q) || p.Lacks(k.Config.Function) || awaitsTrial(view, k, l, q) {
 				continue
@@ -85,7 +88,7 @@ func nextInLimit(view kv.View, k *socket.Socket) (places []call.Place) {
 	configured, _ := socket.Load(view, socket.ID(view, k.Number), nil) // k may have only the state
 	for _, l := range limit.All(view, configured.Config.Processor) {
 		for _, q := range l.Queues {
-			if q.Socket == k.Number && q.Offers.Len > 0 {
+			if q.Shard == 0 && q.Socket == k.Number && q.Offers.Len > 0 {
 				places = append(places, firstOffered(view, l, q))
 			}
 		}

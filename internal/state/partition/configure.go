@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/sinks"
+	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/workflows"
@@ -41,6 +42,7 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 	opened := p.Config.GetLenders()
 	p.Config, p.Leaving = c, false
 	durable.SendSources(ctx, p, opened)
+	slots.StartLending(ctx, p, opened)
 	p.SaveConfig(ctx.Tx)
 	p.Credits.Limit(int(c.Concurrency))
 	p.Credits.SetStrict(c.Strict)

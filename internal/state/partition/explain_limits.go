@@ -41,37 +41,70 @@ func (w *waits) limitBlocks(rec *call.Record, why *messages.Explanation) bool {
 	if l == nil {
 		return false
 	}
-	u, declared, subject := &l.Usage, l.Total, "shared limit "+l.Name
+	u, subject := w.describeUsage(&l.Usage, l.Total), "shared limit "+l.Name
 	if blockingKey(l, key) != nil {
-		u, declared, subject = &key.Usage, l.PerKey, fmt.Sprintf("key %q of %s", key.Name, subject)
+		u, subject = w.describeUsage(&key.Usage, l.PerKey), fmt.Sprintf("key %q of %s", key.Name, subject)
 	}
-	cause, until := u.Blocked(declared)
 	at, _ := calls.LimitPosition(w.view, rec)
-	switch q, rules := l.Queue(at.Queue), u.Rules(declared); {
-	case cause == "" && awaitsTrial(w.view, w.socket(socket.ID(w.view, q.Socket)), l, q):
-		because(why, SharedLimit, "%s starts one call at a time until the function's cost is known", subject)
-	case cause == "":
+	switch q := l.Queue(at.Queue); {
+	case l.IsAway() && l.NeedsSlot(q):
 		return false
-	case cause == messages.LimitFull:
-		because(why, SharedLimit, "%s is at its concurrency limit of %d", subject, rules.Concurrency)
-	case cause == messages.LimitRated:
-		because(why, SharedLimit, "%s is rate limited to %s", subject, rules.Rate)
-	case cause == messages.LimitCost:
-		because(why, SharedLimit, "%s is limited to a cost of %s", subject, rules.CostRate)
-	case until != 0:
-		because(why, SharedLimit, "%s is paused by a snooze until %s", subject, apply.TimeText(until))
+	case l.IsAway():
+		because(why, SharedLimit, "waiting for a place in shared limit %s", l.Name)
+	case u.Cause != "":
+		explainUsage(why, subject, u)
+	case awaitsTrial(w.view, w.socket(socket.ID(w.view, q.Socket)), l, q):
+		because(why, SharedLimit, "%s starts one call at a time until the function's cost is known", subject)
+	default:
+		return false
+	}
+	why.SharedLimit, why.LimitKey = l.Name, key.Name
+	rec.SharedLimit, rec.LimitKey = l.Name, key.Name
+	return true
+}
+
+// explainUsage explains a wait for a limit or key that is blocked.
+func explainUsage(why *messages.Explanation, subject string, u *messages.LimitUsage) {
+	switch why.Until = u.Until; {
+	case u.Cause == messages.LimitFull:
+		because(why, SharedLimit, "%s is at its concurrency limit of %d", subject, u.Concurrency)
+	case u.Cause == messages.LimitRated:
+		because(why, SharedLimit, "%s is rate limited to %s", subject, u.Rate)
+	case u.Cause == messages.LimitCost:
+		because(why, SharedLimit, "%s is limited to a cost of %s", subject, u.CostRate)
+	case u.Until != 0:
+		because(why, SharedLimit, "%s is paused by a snooze until %s", subject, apply.TimeText(u.Until))
 	default:
 		because(why, SharedLimit, "%s is paused", subject)
 	}
-	why.SharedLimit, why.LimitKey, why.Until = l.Name, key.Name, until
-	rec.SharedLimit, rec.LimitKey = l.Name, key.Name
-	return true
+}
+
+// ExplainFromHome completes the explanation of a call that waits for a shared limit outside its processor's home.
+// page is home's result of Limits for the call's key.
+func ExplainFromHome(why *messages.Explanation, page *messages.ListLimitsResponse) {
+	if len(page.GetLimits()) == 0 || len(page.Keys) == 0 {
+		return
+	}
+	u, subject := page.Limits[0].Usage, "shared limit "+why.SharedLimit
+	if own := page.Keys[0].Usage; own.Cause != "" && u.Cause != messages.LimitPaused {
+		u, subject = own, fmt.Sprintf("key %q of %s", why.LimitKey, subject)
+	}
+	if u.Cause != "" {
+		explainUsage(why, subject, u)
+	}
+	if why.Holders = u.Holders; u.CostRate != "" {
+		u.Holders, u.Waiters, u.Functions = nil, nil, nil
+		why.LimitUsage = u
+	}
 }
 
 // explainHolders adds the holders and the costs to the explanation of a call that waits for a shared limit.
 func (w *waits) explainHolders(rec *call.Record, why *messages.Explanation) {
 	l, key := w.awaitedLimit(rec)
-	why.Holders = holderIDs(w.holders(l, blockingKey(l, key)))
+	if l.IsAway() { // see ExplainFromHome
+		return
+	}
+	why.Holders = holderIDs(w.holdersInAllShards(l, blockingKey(l, key)))
 	usage := w.describeUsage(&l.Usage, l.Total)
 	if blockingKey(l, key) != nil {
 		usage = w.describeUsage(&key.Usage, l.PerKey)
@@ -141,10 +174,13 @@ func (w *waits) needs(rec *call.Record) (needs []need) {
 		needs = append(needs, need{awaited, 1})
 	}
 	l, key := w.awaitedLimit(rec)
-	if l != nil && l.Full(l.Total) {
+	if l == nil || l.IsAway() {
+		return needs
+	}
+	if l.Full(l.Total) {
 		needs = append(needs, need{w.holders(l, nil), int(l.Rules(l.Total).Concurrency)})
 	}
-	if l != nil && key.Full(l.PerKey) {
+	if key.Full(l.PerKey) {
 		needs = append(needs, need{w.holders(l, key), int(key.Rules(l.PerKey).Concurrency)})
 	}
 	return needs

@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
@@ -31,6 +32,7 @@ func finish(ctx *apply.Context) {
 			calls.Dispatch(ctx, p)
 		}
 	}
+	limits.SendMail(ctx)
 	for _, i := range ctx.Processors.Touched {
 		slots.Balance(ctx, i.Value)
 		if p := i.Value; p.Config == nil && p.Sockets == 0 {

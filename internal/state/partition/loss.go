@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition/durable"
+	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/moves"
 	"github.com/elasticcode/flow/internal/state/partition/reruns"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
@@ -56,6 +57,7 @@ type Affected struct {
 //   - It gets the stored answers of this partition's sockets again.
 //   - Moves of actors continue with the empty partition.
 //   - The slots that were lent to it or borrowed from it return to their owners.
+//   - Its places in shared limits become free. If it counted them, it is notified of the calls that need one.
 func (m *Machine) WriteOff(tx kv.Tx, index uint64, now int64, loss Loss) (a Affected, err error) {
 	unsent, err := unsentCalls(tx, loss.Partition)
 	if err != nil {
@@ -107,9 +109,14 @@ func (m *Machine) WriteOff(tx kv.Tx, index uint64, now int64, loss Loss) (a Affe
 	journal.DropRemoteHeirs(tx, loss.Partition)
 	durable.RepeatAnswers(ctx, loss.Partition)
 	slots.WriteOffLoans(ctx, loss.Partition)
+	limits.SendMail(ctx)
+	if err := voidMessages(ctx.Tx, loss.Partition); err != nil {
+		return a, err
+	}
+	limits.WriteOff(ctx, loss.Partition)
 	ctx.Changed = true // it sets timers
 	ctx.Save()
-	return a, voidMessages(tx, loss.Partition)
+	return a, nil
 }
 
 // openCalls returns the calls that have not ended, except those of batches and rows that never
@@ -178,7 +185,7 @@ func unsentCalls(view kv.View, to messages.GroupID) (map[messages.CallID]bool, e
 
 // voidMessages disables the messages in the outbox to a lost partition that would mislead the empty one. The
 // result of a step names its workflow by a position, which another call will get. A copy of an answer would
-// overtake the earlier answers, and arrive again after them. A loan has been written off.
+// overtake the earlier answers, and arrive again after them. Loans and places have been written off.
 func voidMessages(tx kv.Tx, to messages.GroupID) error {
 	for _, pending := range slices.Collect(outbox.PendingTo(tx, to)) {
 		m, err := pending.Command.Decode()
@@ -191,6 +198,10 @@ func voidMessages(tx kv.Tx, to messages.GroupID) error {
 			answer.Position = 0
 		} else if loan, ok := m.(*messages.LendSlots); ok {
 			loan.Processor = ""
+		} else if changes, ok := m.(*messages.ChangePlaces); ok {
+			changes.Processor = ""
+		} else if grants, ok := m.(*messages.GrantPlaces); ok {
+			grants.Processor = ""
 		} else {
 			continue
 		}

@@ -154,7 +154,7 @@ var handlers = func() map[messages.CommandType]apply.Command {
 var own = []apply.Command{
 	apply.On(cancel), apply.On(steer), apply.On(retryNow), apply.Always(tick), apply.Always(retention.ClockGap), apply.Always(throttled), apply.Always(delivered),
 	apply.On(configureProcessor), apply.On(configureSocket), apply.Always(removeSocket), apply.Always(removeProcessor),
-	apply.On(retainCode), apply.Always(setDiskHold),
+	apply.Always(changePlaces), apply.Always(calls.ReceiveGrants), apply.On(retainCode), apply.Always(setDiskHold),
 }
 
 // handle does what a command says. It must not have written anything when it

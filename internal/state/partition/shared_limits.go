@@ -34,7 +34,7 @@ func Limits(view kv.View, q *messages.ListLimitsRequest, now int64) (*messages.L
 		return nil, limits.NotReady(op, q.Name)
 	}
 	page.Limits = append(page.Limits, w.describeLimit(l, true))
-	page.Limits[0].Usage.Waiters = w.waiters(l.Keys(view, ""), l.Waiting)
+	page.Limits[0].Usage.Waiters = w.waiters(l, l.Keys(view, ""), l.Waiting)
 	if q.Key != nil {
 		page.Keys = append(page.Keys, w.describeLimitKey(l, l.LoadKey(view, *q.Key)))
 		return page, nil
@@ -56,9 +56,9 @@ func Limits(view kv.View, q *messages.ListLimitsRequest, now int64) (*messages.L
 func (w *waits) describeLimit(l *limit.Limit, details bool) *messages.SharedLimit {
 	u := w.describeUsage(&l.Usage, l.Total)
 	if details {
-		w.addHolders(u, w.holders(l, nil))
+		w.addHolders(u, w.holdersInAllShards(l, nil))
 		for _, q := range l.Queues {
-			w.usageOf(u, socket.ID(w.view, q.Socket)).Waiting += int64(q.Waiting)
+			w.usageOf(u, w.socketAt(q.Socket)).Waiting += int64(q.Waiting)
 		}
 	}
 	return &messages.SharedLimit{Processor: w.processor(l.Processor).Config.GetName(), Name: l.Name, Usage: u,
@@ -69,11 +69,11 @@ func (w *waits) describeLimit(l *limit.Limit, details bool) *messages.SharedLimi
 
 func (w *waits) describeLimitKey(l *limit.Limit, key *limit.Key) *messages.LimitKey {
 	u := w.describeUsage(&key.Usage, l.PerKey)
-	w.addHolders(u, w.holders(l, key))
+	w.addHolders(u, w.holdersInAllShards(l, key))
 	for _, lane := range key.Lanes {
-		w.usageOf(u, socket.ID(w.view, l.Queue(lane.Queue).Socket)).Waiting += int64(lane.Waiting)
+		w.usageOf(u, w.socketAt(l.Queue(lane.Queue).Socket)).Waiting += int64(lane.Waiting)
 	}
-	u.Waiters = w.waiters(slices.Values([]*limit.Key{key}), key.Waiting)
+	u.Waiters = w.waiters(l, slices.Values([]*limit.Key{key}), key.Waiting)
 	if cause, until := l.Blocked(l.Total); cause == messages.LimitPaused && !u.Paused {
 		if u.Cause = cause; l.Paused {
 			u.Until = 0
@@ -88,7 +88,7 @@ func (w *waits) describeLimitKey(l *limit.Limit, key *limit.Key) *messages.Limit
 const maxWaitingKeys = 1000
 
 // waiters returns the IDs of the first calls in the queues of some keys. total counts their waiting calls.
-func (w *waits) waiters(keys iter.Seq[*limit.Key], total uint64) (ids []string) {
+func (w *waits) waiters(l *limit.Limit, keys iter.Seq[*limit.Key], total uint64) (ids []string) {
 	read, most := 0, int(min(total, messages.MaxLimitHolders))
 	for key := range keys {
 		if read++; read > maxWaitingKeys || len(ids) == most {
@@ -96,13 +96,29 @@ func (w *waits) waiters(keys iter.Seq[*limit.Key], total uint64) (ids []string) 
 		}
 		for _, lane := range key.Lanes {
 			for e := range key.Calls(w.view, lane.Queue) {
-				if ids = append(ids, idAt(w.view, e.Order)); len(ids) == most {
+				if ids = append(ids, w.waiterAt(l, l.Queue(lane.Queue), e.Order)); len(ids) == most {
 					return ids
 				}
 			}
 		}
 	}
 	return ids
+}
+
+// waiterAt returns the ID of the call at a position of a queue's shard.
+func (w *waits) waiterAt(l *limit.Limit, q *limit.Queue, seq uint64) string {
+	if q.Shard != 0 {
+		return messages.CallIDFrom(l.StandIn(w.view, q.Shard, seq).Call).String()
+	}
+	return idAt(w.view, seq)
+}
+
+// socketAt returns the ID of a socket. It is empty for the number 0 of a stand-in whose socket is unknown.
+func (w *waits) socketAt(number uint32) string {
+	if number == 0 {
+		return ""
+	}
+	return socket.ID(w.view, number)
 }
 
 func (w *waits) describeUsage(u *limit.Usage, declared limit.Rules) *messages.LimitUsage {
@@ -129,6 +145,9 @@ func holderIDs(holders []*call.Record) (ids []string) {
 
 // usageOf returns a socket's entry in u.Functions, and adds it if necessary.
 func (w *waits) usageOf(u *messages.LimitUsage, socketID string) *messages.LimitFunction {
+	if socketID == "" {
+		return new(messages.LimitFunction)
+	}
 	name := w.socket(socketID).Config.Name
 	i, found := slices.BinarySearchFunc(u.Functions, name, func(f *messages.LimitFunction, name string) int { return cmp.Compare(f.Socket, name) })
 	if !found {
@@ -137,7 +156,22 @@ func (w *waits) usageOf(u *messages.LimitUsage, socketID string) *messages.Limit
 	return u.Functions[i]
 }
 
-// holders returns the calls that have a place in a key, or in the whole limit if key is nil. The
+// holdersInAllShards is like holders, but adds incomplete records for the calls in other shards.
+func (w *waits) holdersInAllShards(l *limit.Limit, key *limit.Key) []*call.Record {
+	found := w.holders(l, key)
+	if l.IsAway() || key != nil && key.Running == uint64(len(found)) {
+		return found
+	}
+	for s := range l.PlacedStandIns(w.view) {
+		if key == nil || s.Key == key.Name {
+			found = append(found, &call.Record{Call: &messages.Call{Id: s.Call, Socket: w.socketAt(s.SocketNumber), Started: s.Grant.At}})
+		}
+	}
+	slices.SortStableFunc(found, func(a, b *call.Record) int { return cmp.Compare(a.Started, b.Started) })
+	return found
+}
+
+// holders returns this partition's calls that have a place in a key, or in the whole limit if key is nil. The
 // longest-running call is first.
 func (w *waits) holders(l *limit.Limit, key *limit.Key) (found []*call.Record) {
 	if l.Running == 0 || key != nil && key.Running == 0 {

@@ -126,6 +126,8 @@ func fire(ctx *apply.Context, t timer.Timer, budget int) int {
 		return calls.Rekey(ctx, t, budget)
 	case timer.Limit:
 		limits.Due(ctx, t)
+	case timer.Places:
+		limits.Review(ctx, t)
 	case timer.LimitKeys:
 		return limits.SweepKeys(ctx, t, budget)
 	case timer.LimitCalls:

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/scenario/script"
 	"github.com/elasticcode/flow/internal/state/shard"
@@ -20,6 +21,19 @@ func overrideLimit(w *world, l *script.Line) {
 	m := &messages.OverrideLimit{Processor: o.Id, Name: l.Words[1]}
 	w.setFields(m, l.Rest)
 	w.request(g, m)
+}
+
+// explainFromHome completes the explanation of a call that waits for a shared limit outside home, as the API does.
+func (w *world) explainFromHome(id messages.CallID, why *messages.Explanation) {
+	socket, ok := model.Get(w.model(), messages.Kind_KIND_SOCKET, why.GetSocket())
+	if !ok || why.Cause != partition.SharedLimit {
+		return
+	}
+	if o, home := w.processor(socket.GetSocket().Processor); home.id != id.Partition() {
+		page, err := partition.Limits(home.state, &messages.ListLimitsRequest{Processor: o.Id, Name: why.SharedLimit, Key: &why.LimitKey}, w.now)
+		script.Check(err)
+		partition.ExplainFromHome(why, page)
+	}
 }
 
 func overrideKey(w *world, l *script.Line) {

@@ -44,13 +44,8 @@ func TestLoansKeepTheLimitAndUseAllOfIt(t *testing.T) {
 	for seed := range uint64(4) {
 		random, s := rand.New(rand.NewPCG(seed, 0)), newLenders(t)
 		s.expect("", fmt.Sprint("update processor shop concurrency=", limit))
-		eachStream := func(command string) {
-			for _, pair := range []string{"p1 p2", "p1 p3", "p2 p1", "p2 p3", "p3 p1", "p3 p2"} {
-				s.expect("", command+" "+pair)
-			}
-		}
 		for round := range 4 {
-			eachStream("delay")
+			s.eachStream("delay")
 			for step := range 25 {
 				running, pair := s.callsIn(messages.CallState_RUNNING), random.Perm(3)
 				if len(running) > limit {
@@ -67,7 +62,7 @@ func TestLoansKeepTheLimitAndUseAllOfIt(t *testing.T) {
 					s.expect("", fmt.Sprint("deliver ", late.from, " ", late.to, " count=1"))
 				}
 			}
-			eachStream("deliver")
+			s.eachStream("deliver")
 			s.expect("", "advance 1s")
 			running, queued := len(s.callsIn(messages.CallState_RUNNING)), len(s.callsIn(messages.CallState_QUEUED))
 			if running != min(running+queued, limit) {

@@ -22,6 +22,7 @@ var routingCommands = []command{
 	{Usage: "why CALL FIELD...", Help: "Prints fields of the Explanation of a call, or of a value at a gate.", Run: func(w *world, l *script.Line) {
 		id, g := w.call(l.Words[0])
 		why, _ := partition.Explain(g.state, id, w.now)
+		w.explainFromHome(id, why)
 		w.printf("%s: %s", l.Words[0], formatFields(why, l.Words[1:]))
 	}},
 }

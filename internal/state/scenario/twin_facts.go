@@ -19,6 +19,8 @@ func twinWatchers() []func(*world) []fact {
 var (
 	places = regexp.MustCompile(` in p\d+$|^stored in .*?, (received)`)
 	nodes  = regexp.MustCompile(`(running) on \w+| on node \w+`)
+	// Home does not report its trials to other shards.
+	awaitsTrial = regexp.MustCompile(`(shared limit \S+) starts one call at a time.*`)
 	// The call that keeps an actor busy can be at its former owner.
 	waitsForActor = regexp.MustCompile(`actor (".*") is (?:busy with call \S+|moving to this shard)`)
 	// So can the calls and the overrides that keep a key from starting another.
@@ -60,6 +62,7 @@ func listedCallFacts(w *world) (facts []fact) {
 				script.Fatalf("%s is listed twice", name)
 			}
 			listed[name] = true
+			c.Waiting = w.explainedWait(c)
 			text := waitsForActor.ReplaceAllString(nodes.ReplaceAllString(w.describeCall(c), "$1"), "waits for actor $1")
 			facts = append(facts, fact{subject: name, text: waitsForKey.ReplaceAllString(text, "waits for key $1"), intro: describeOrigin(c) + ", "})
 			if follower := stored[messages.CallIDFrom(c.RelayOf)]; follower != nil && c.Finished != 0 && follower.State != c.State {
@@ -71,6 +74,13 @@ func listedCallFacts(w *world) (facts []fact) {
 		script.Fatalf("the lists have %d calls, but a total of %d", len(listed), total)
 	}
 	return facts
+}
+
+// explainedWait returns why a call waits, with the cause of a shared limit that only home knows.
+func (w *world) explainedWait(c *messages.Call) string {
+	why := &messages.Explanation{Socket: c.Name, Cause: c.Cause, Text: c.Waiting, SharedLimit: c.SharedLimit, LimitKey: c.LimitKey}
+	w.explainFromHome(messages.CallIDFrom(c.Id), why)
+	return awaitsTrial.ReplaceAllString(why.Text, "waiting for a place in $1")
 }
 
 // nameTwinCalls gives new calls the names that they have in the original, and returns all calls. A leader has

@@ -14,10 +14,11 @@ import (
 
 var twinSeeds = flag.Int("twins.seeds", 24, "the number of random scenarios that twins play; with -short, a quarter of it")
 
-// randomApp combines the features of random scenarios. Only mail has a reason to stay at home.
+// randomApp combines the features of random scenarios. Only mail and charge have a reason to stay at home.
 var randomApp = []string{
 	"deploy shop partition=1 concurrency=12 retries=1 retry_delay=10s",
 	"task resize", "task notify", "task mail ordered", "durable fulfil",
+	"limit bank concurrency=2 key_concurrency=1", "limit llm rate_limit=6/m", "task charge shared_limit=bank", "method Cart.pay shared_limit=bank",
 	"method Cart.add", "method Cart.total readonly", "method Cart.checkout durable",
 }
 
@@ -77,16 +78,19 @@ func (a *author) step() {
 	case n == 13:
 		a.do("send-match fulfil paid " + a.pick("m1", "m2") + " as=" + a.newName())
 		a.do("advance 1s") // otherwise a new shard could not order the answer and the next call
+	case n == 14:
+		a.do("override-limit shop " + a.pick("bank", "llm") + a.pick(" paused", " concurrency=1", " clear", " clear"))
 	default:
-		socket := a.target("resize", "mail", "fulfil", "fulfil", "Cart.add", "Cart.total", "Cart.checkout")
+		socket := a.target("resize", "mail", "charge", "Cart.pay", "fulfil", "fulfil", "Cart.add", "Cart.total", "Cart.checkout")
 		a.do("submit " + socket + " as=" + a.newName() + a.pick("", "", "", " delay=5s"))
 	}
 }
 
 // end ends an attempt in a way that suits its function.
 func (a *author) end(c *messages.Call, name string) {
-	child := "call " + a.target("resize", "mail", "fulfil", "Cart.add", "Cart.total", "Cart.checkout")
+	child := "call " + a.target("resize", "mail", "charge", "Cart.pay", "fulfil", "Cart.add", "Cart.total", "Cart.checkout")
 	state := fmt.Sprintf(`state {"n":%d}`, a.random.IntN(100))
+	step := "step " + a.newName() + a.pick("", " shared_limit=bank", " shared_limit=llm")
 	switch n := a.random.IntN(10); {
 	case n == 0:
 		a.do(a.pick("crash ", "time-out ") + name)
@@ -95,9 +99,9 @@ func (a *author) end(c *messages.Call, name string) {
 	case n == 1:
 		a.do("fail " + name)
 	case n < 7 && c.Kind == messages.FunctionKind_FUNCTION_DURABLE:
-		a.do("suspend "+name, a.pick(child, child, "step "+a.newName(), "sleep 30s", "await paid match=m1", "await paid match=m2 lookback=60000000"))
+		a.do("suspend "+name, a.pick(child, child, step, step, "sleep 30s", "await paid match=m1", "await paid match=m2 lookback=60000000"))
 	case n < 7 && c.Kind.Durable():
-		a.do("suspend "+name, state, a.pick(child, child+" blocks", "step "+a.newName(), "sleep 30s"))
+		a.do("suspend "+name, state, a.pick(child, child+" blocks", step, "sleep 30s"))
 	case strings.HasSuffix(c.Name, "Cart.add"):
 		a.do("finish "+name, state, a.pick(child, state))
 	default:
@@ -137,7 +141,7 @@ func TestTheSocketsOfRandomScenariosSpread(t *testing.T) {
 		}
 	}
 	for _, o := range w.objects(messages.Kind_KIND_SOCKET) {
-		if got, want := shard.Spreads(model.Route(w.model(), o)), o.Name != "shop.mail"; got != want {
+		if got, want := shard.Spreads(model.Route(w.model(), o)), o.Name != "shop.mail" && o.Name != "shop.charge"; got != want {
 			t.Errorf("socket %s spreads: %t, want %t", o.Name, got, want)
 		}
 	}

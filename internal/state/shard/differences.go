@@ -17,7 +17,7 @@ type Difference struct {
 // Differences lists all that shards change, except capacity. The twins of package scenario allow nothing else, and
 // fail if an entry no longer occurs. Their test also writes this list into the manual.
 var Differences = []Difference{
-	{Name: "order", Subject: "Order and priorities of calls that wait for a slot",
+	{Name: "order", Subject: "Order and priorities of calls that wait for a slot or a shared limit",
 		Text: "They hold within each shard. So do the turns of mailbox keys, and the order in which a [sink](../guides/sinks.md) exports calls. " +
 			"A free slot can take a tenth of a second to reach another shard."},
 	{Name: "placeholders", Subject: "Failed calls that feed a [gate](../guides/data-flow.md#join-inputs-with-a-gate)",
@@ -47,6 +47,11 @@ var Differences = []Difference{
 		Text: "It does not count toward `-w` or a quota."},
 	{Name: "silent borrower", Subject: "A shard without a quorum", Test: "TestALenderUsesItsSlotsWhileTheBorrowerIsSilent",
 		Text: "The others take back the slots that it has borrowed within ten seconds. Its calls may still run, and exceed `-w`."},
+	{Name: "places", Subject: "Calls that wait for a [shared limit](../guides/limits.md#shared-limits)", Test: "TestOnlyAnExplanationHasTheCauseFromHome",
+		Text: "Outside home, lists show only the limit's name, and `flowcli explain call` has the cause. " +
+			"A call can start a quarter of a second after it got its place, also if a pause has begun since."},
+	{Name: "lost places", Subject: "Shared limits while a shard has no quorum", Test: "TestALostShardKeepsItsPlacesUntilARecovery",
+		Text: "The shard keeps the places that it has. If it is home, no call with a shared limit starts."},
 	{Name: "sources", Subject: "[Sources](../guides/sources.md)", Test: "TestAnyShardCanBlockASource",
 		Text: "A source pauses when any shard has too many waiting calls, so three shards can hold three times as many."},
 	{Name: "deadlocks", Subject: "Calls in different shards that wait for each other",

@@ -59,7 +59,7 @@ type Reason int
 // These are the valid reasons to ignore the other shards.
 const (
 	Keys         Reason = iota + 1 // gates stay at home, and so do the keys of a route without the field Key
-	SharedLimits                   // so do sockets with a shared limit
+	SharedLimits                   // home counts the places of all shards
 	Schedules                      // ticks are delivered to home
 	Queues                         // so are published messages
 	StoredCode                     // only home stores commits

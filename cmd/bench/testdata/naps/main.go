@@ -1,4 +1,4 @@
-// This program's task waits briefly, so its concurrency limits its rate.
+// This program's functions wait briefly, so their concurrency limits their rate.
 package main
 
 import (
@@ -13,6 +13,13 @@ func nap(_ context.Context, value int) (int, error) {
 	return value, nil
 }
 
+const beds = flow.Limit("beds")
+
+func limited(d *flow.Durable, value int) (int, error) {
+	return flow.Step(d, "nap", nap, value, flow.SharedLimit(beds)).Wait(d)
+}
+
 func main() {
-	flow.Main(flow.ForAll(flow.Concurrency(40)), flow.HandleTask("naps.nap", nap))
+	flow.Main(flow.ForAll(flow.Concurrency(40)), flow.HandleLimit(beds, flow.Concurrency(8)),
+		flow.HandleTask("naps.nap", nap), flow.HandleDurable("naps.limited", limited))
 }

@@ -81,6 +81,9 @@ func NewLedger(view kv.View) *Ledger {
 	return ledger
 }
 
+// Limits reports whether a quota limits the processor with the given index.
+func (l *Ledger) Limits(processor int) bool { return len(l.charges[processor]) > 0 }
+
 // LimitsCPUs reports whether a quota limits the CPUs of the processor with the given index.
 func (l *Ledger) LimitsCPUs(processor int) bool {
 	return slices.ContainsFunc(l.charges[processor], func(c charge) bool { return l.limits[c.limit].resource == "" })

@@ -57,11 +57,14 @@ func (p peaks) add(now time.Duration, slots int32) peaks {
 // state is one processor during a step.
 type state struct {
 	*messages.Object
-	backlog *messages.Backlog // of all shards; nil if none has the processor yet
-	silent  bool              // a shard did not respond
+	backlog *messages.Backlog   // of all shards; nil if none has the processor yet
+	shards  []*messages.Backlog // in the order of shard.Open
+	silent  bool                // a shard did not respond
 	wanted  int32
-	runs    bool // the processor may start calls
+	claimed int32 // of its quotas; at least wanted
+	runs    bool  // the processor may start calls
 
+	lendsSlots    bool // as in Snapshot
 	underCPUQuota bool
 	usage         *usage // nil if it was not measured
 	nodes         int    // on which its slots are placed
@@ -81,11 +84,14 @@ func (c *Controller) Step(s *Snapshot, backlogs map[messages.GroupID][]*messages
 	states, wanted := make([]state, len(s.ledger.Processors)), make([]int32, len(s.ledger.Processors))
 	remembered := make(map[string]peaks, len(states))
 	for i, o := range s.ledger.Processors {
-		states[i] = state{Object: o, underCPUQuota: s.ledger.LimitsCPUs(i), usage: c.usage[o.Id], nodes: len(s.placed[o.Id])}
+		states[i] = state{Object: o, lendsSlots: s.lendsSlots, underCPUQuota: s.ledger.LimitsCPUs(i), usage: c.usage[o.Id], nodes: len(s.placed[o.Id])}
 		states[i].gather(byShard, backlogs)
 		remembered[o.Id] = states[i].measure(c.peaks[o.Id], s.paused, now)
 		states[i].measureQueues(c.peaks, remembered, s.paused, now)
-		wanted[i] = states[i].wanted
+		if states[i].claimed = states[i].wanted; !s.lendsSlots && len(states[i].shards) > 1 && s.ledger.Limits(i) {
+			states[i].claimed = states[i].evenClaim(c.peaks, remembered, s.paused, now)
+		}
+		wanted[i] = states[i].claimed
 	}
 	c.peaks, c.toSample = remembered, s.chooseNodes(states)
 	shares := s.ledger.Share(wanted)
@@ -143,7 +149,7 @@ func (s *Snapshot) targets(states []state, shares []int32) *messages.SetTargets 
 		if !spec.Auto || p.silent || p.Status == model.Deleting {
 			continue
 		}
-		slots := max(min(shares[i], allowed[i], p.wanted), capacity.MinTarget(spec))
+		slots := max(min(shares[i], allowed[i], p.claimed), capacity.MinTarget(spec))
 		if blocked[i] {
 			slots = min(slots, spec.Target)
 		}

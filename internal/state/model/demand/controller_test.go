@@ -35,10 +35,12 @@ type network struct {
 	callLimit   int32 // as last delivered
 }
 
-func newNetwork(t *testing.T) *network {
+func newNetwork(t *testing.T) *network { return newNetworkAt(t, messages.FeatureLevel) }
+
+func newNetworkAt(t *testing.T, level uint32) *network {
 	n := &network{t: t, state: kv.NewMap(), backlogs: map[string]*messages.Backlog{}, limits: map[string]int64{}, silent: map[messages.GroupID]bool{}}
 	n.apply(&messages.Found{NetworkId: "net", Name: "net", Partitions: 2, Founder: &messages.NodeInfo{Id: "a", Name: "a", Boot: 1, Cpus: 64, FeatureLevel: messages.FeatureLevel}})
-	n.apply(&messages.RaiseFeatureLevel{Level: messages.FeatureLevel})
+	n.apply(&messages.RaiseFeatureLevel{Level: level})
 	return n
 }
 

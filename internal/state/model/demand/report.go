@@ -40,9 +40,9 @@ func (s *Snapshot) report(states []state, shares []int32) *messages.DemandReport
 		quota := ""
 		switch {
 		case !spec.Auto:
-		case shares[i] < p.wanted:
+		case shares[i] < p.claimed:
 			quota = fullLater[i]
-		case spec.Target < p.wanted:
+		case spec.Target < p.claimed:
 			quota = fullNow[i] // its share is still used by another processor's calls
 		}
 		if d.Limit = s.limitOf(p, quota != ""); d.Limit == messages.LimitQuota {
@@ -110,9 +110,11 @@ func (p *state) sharedLimit(byQuota bool) string {
 	return ""
 }
 
-// reachesConcurrency reports whether a processor runs as many calls as its -w allows.
+// reachesConcurrency reports whether a processor runs as many calls as its -w allows, in all or in a shard that
+// cannot borrow slots.
 func (p *state) reachesConcurrency() bool {
-	return p.GetProcessor().LimitsCalls() && p.backlog.GetRunning() >= int64(p.GetProcessor().Concurrency)
+	limit := p.GetProcessor().Concurrency
+	return p.GetProcessor().LimitsCalls() && (p.backlog.GetRunning() >= int64(limit) || !p.lendsSlots && p.fillsShard(limit))
 }
 
 // addSlots adds the resources of a processor's slots to a scheduler's demand.

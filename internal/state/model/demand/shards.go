@@ -2,6 +2,7 @@ package demand
 
 import (
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -51,10 +52,31 @@ type shardKey struct {
 
 // gather sets a processor's backlog from those of its open shards. It is silent if any of them is.
 func (p *state) gather(backlogs map[shardKey]*messages.Backlog, responses map[messages.GroupID][]*messages.Backlog) {
-	var shards []*messages.Backlog
 	for _, partition := range shard.Open(p.GetProcessor()) {
 		_, responded := responses[partition]
-		shards, p.silent = append(shards, backlogs[shardKey{p.Id, partition}]), p.silent || !responded
+		p.shards, p.silent = append(p.shards, backlogs[shardKey{p.Id, partition}]), p.silent || !responded
 	}
-	p.backlog = Sum(shards)
+	p.backlog = Sum(p.shards)
+}
+
+// evenClaim returns the slots that a processor must claim of its quotas while its shards cannot lend slots. Each
+// gets an equal part, so the busiest shard decides. It reads the peaks from before, and adds them to after.
+func (p *state) evenClaim(before, after map[string]peaks, paused bool, now time.Duration) int32 {
+	busiest := *p
+	busiest.backlog = Sum(slices.Repeat([]*messages.Backlog{slices.MaxFunc(p.shards, func(a, b *messages.Backlog) int {
+		return int(Wanted(a) - Wanted(b))
+	})}, len(p.shards)))
+	key := p.Id + " in each shard"
+	after[key] = busiest.measure(before[key], paused, now)
+	return max(busiest.wanted, p.wanted)
+}
+
+// fillsShard reports whether calls wait in a shard that runs its whole part of a limit.
+func (p *state) fillsShard(limit int32) bool {
+	for i, b := range p.shards {
+		if b.GetRunnable() > 0 && b.GetRunning() >= int64(shard.Share(limit, i, len(p.shards))) {
+			return true
+		}
+	}
+	return false
 }

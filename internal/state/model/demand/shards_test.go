@@ -80,3 +80,30 @@ func TestSumAddsBacklogsAndTheirQueues(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// Otherwise the busy shard would get only half of what it needs, although the quota has room.
+func TestWithoutLoansTheBusiestShardDecidesTheClaimToAQuota(t *testing.T) {
+	n := newNetworkAt(t, messages.Level070)
+	n.addQuota(&messages.Quota{Cpus: 8})
+	n.add("p", &messages.Processor{Shards: 2, RequestedPartition: 1})
+	n.start()
+	d := n.stepShards(new(messages.Backlog), &messages.Backlog{Running: 1, Runnable: 2})
+	if n.limits["p"] != 3 || d.Demand[messages.DemandCPU] != 3 {
+		t.Errorf("the busy shard may run %d calls, and the demand is %v; want 3 of each", n.limits["p"], d)
+	}
+	d = n.stepShards(new(messages.Backlog), &messages.Backlog{Running: 3, Runnable: 2})
+	if n.limits["p"] != 4 || d.Limit != messages.LimitQuota {
+		t.Errorf("the busy shard may run %d calls, and the demand is %v; want 4 and the quota as its limit", n.limits["p"], d)
+	}
+}
+
+func TestWithoutLoansAShardIsLimitedByItsPartOfTheConcurrency(t *testing.T) {
+	n := newNetworkAt(t, messages.Level070)
+	n.add("p", &messages.Processor{Shards: 2, Concurrency: 4})
+	n.start()
+	for running, want := range []string{"", "", messages.LimitConcurrency} {
+		if d := n.stepShards(new(messages.Backlog), &messages.Backlog{Running: int64(running), Runnable: 1}); d.Limit != want {
+			t.Errorf("with %d running calls, the limit is %q, want %q", running, d.Limit, want)
+		}
+	}
+}

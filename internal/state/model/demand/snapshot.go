@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/capacity"
+	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
@@ -24,6 +25,7 @@ type Snapshot struct {
 	capacity   map[string]map[string]float64 // by scheduler name and resource
 
 	knowsConcurrency bool                         // the network is at LevelConcurrency
+	lendsSlots       bool                         // shards lend each other their unused slots
 	placed           map[string][]messages.NodeID // the nodes with a processor's slots, by processor ID
 	pools            map[string][]messages.NodeID // the nodes that are up, by scheduler name or external processor ID
 
@@ -44,6 +46,7 @@ func Read(view kv.View) *Snapshot {
 		}
 	}
 	s.knowsConcurrency = model.FeatureLevel(view) >= messages.LevelConcurrency
+	s.lendsSlots = shards.LendSlots(view)
 	s.placed, s.pools = map[string][]messages.NodeID{}, map[string][]messages.NodeID{}
 	for _, o := range list(view, messages.Kind_KIND_DEPLOYMENT) {
 		d := o.GetDeployment()

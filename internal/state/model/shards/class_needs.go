@@ -24,7 +24,7 @@ func ClassNeeds(view kv.View, processor *messages.Object, configurationOf Config
 	needs, hasLimits := Needs{}, len(sharedlimits.Limits(view, processor.Id)) > 0
 	for _, o := range livingSockets(view, processor) {
 		if s := o.GetSocket(); s.Kind.Method() {
-			needs.add(s.Function, whyOneShard(s, configurationOf(o), hasLimits && s.Kind.Durable()))
+			needs.add(s.Function, whyOneShard(view, s, configurationOf(o), hasLimits))
 		}
 	}
 	needs.addIndexes(store.ReadRecord(view, store.Path(store.ActorIndexesPrefix, processor.Id), new(messages.ConfigureIndexes)).Indexes)
@@ -54,12 +54,12 @@ func (n Needs) AddCode(view kv.View, processor string, functions []*messages.Fun
 		}
 		indexes, _ := codesetting.Indexes(f.Name, f.Kind, f.Settings) // the deployment reports invalid settings
 		n.addIndexes(indexes)
-		n.add(f.Name, whyOneShard(new(messages.Socket), new(messages.ConfigureSocket), hasLimits && f.Kind.Durable()))
+		n.add(f.Name, whyOneShard(view, &messages.Socket{Kind: f.Kind}, new(messages.ConfigureSocket), hasLimits))
 		for _, s := range sockets {
 			if s.GetFunction() == f.Name {
 				method := proto.CloneOf(s)
 				method.Kind = f.Kind
-				n.add(f.Name, whyOneShard(method, new(messages.ConfigureSocket), false))
+				n.add(f.Name, whyOneShard(view, method, new(messages.ConfigureSocket), false))
 			}
 		}
 	}

@@ -3,7 +3,9 @@ package shards
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model/apply"
+	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
@@ -34,6 +36,9 @@ func SendProcessor(c apply.Context, processor *messages.Object, m *messages.Conf
 		c.Send(to, ProcessorIn(m, i))
 	}
 }
+
+// LendSlots reports whether the shards of a processor lend each other their unused parts of its limits.
+func LendSlots(view kv.View) bool { return store.FeatureLevel(view) >= messages.Level080 }
 
 // ProcessorIn returns the configuration for the shard with an index, which has its share of the limits.
 func ProcessorIn(m *messages.ConfigureProcessor, index int) *messages.ConfigureProcessor {

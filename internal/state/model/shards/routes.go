@@ -21,11 +21,12 @@ func WhyHome(view kv.View, socket *messages.Object, m *messages.ConfigureSocket)
 	case store.IsExpected(view, socket):
 		return "its code has not been deployed yet"
 	}
-	return cmp.Or(whyOneShard(s, m, s.Kind.Durable() && len(sharedlimits.Limits(view, s.Processor)) > 0), whyKeysHome(view, s))
+	return cmp.Or(whyOneShard(view, s, m, len(sharedlimits.Limits(view, s.Processor)) > 0), whyKeysHome(view, s))
 }
 
 // whyOneShard returns the setting that needs one count or one order for all calls of a socket, or "".
-func whyOneShard(s *messages.Socket, m *messages.ConfigureSocket, stepsUseLimits bool) string {
+// hasLimits is set if its processor has a shared limit.
+func whyOneShard(view kv.View, s *messages.Socket, m *messages.ConfigureSocket, hasLimits bool) string {
 	switch {
 	case s.Ordered:
 		return "it is ordered"
@@ -35,9 +36,10 @@ func whyOneShard(s *messages.Socket, m *messages.ConfigureSocket, stepsUseLimits
 		return "it has a gate"
 	case m.MaxLength > 0 || m.MaxLengthBytes > 0:
 		return "its queue is bounded"
+	case (s.Kind.Durable() || s.Kind.Method()) && sharedlimits.SpanShards(view): // home grants their places
 	case s.SharedLimit != "":
 		return "it has a shared limit"
-	case stepsUseLimits:
+	case s.Kind.Durable() && hasLimits:
 		return "its steps can use a shared limit of the processor"
 	}
 	return ""

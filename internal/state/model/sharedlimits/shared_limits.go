@@ -177,8 +177,34 @@ func saveLimits(c apply.Context, o *messages.Object, limits []*messages.Declared
 
 func Send(c apply.Context, o *messages.Object) {
 	if Enabled(c) && o.Status != store.Deleting {
-		for _, to := range shard.All(o.GetProcessor()) { // open calls stay in their shards
-			c.Send(to, &messages.ConfigureLimits{Processor: o.Id, Limits: Limits(c, o.Id)})
+		for _, to := range shard.All(o.GetProcessor()) {
+			c.Send(to, Configuration(c, o, to))
+		}
+	}
+}
+
+// SpanShards reports whether a processor's home counts the limits for all its shards. Below Level080, each shard
+// counts its own calls, so all code that can use a limit stays at home.
+func SpanShards(view kv.View) bool { return store.FeatureLevel(view) >= messages.Level080 }
+
+// Configuration returns a processor's limits for one of its shards.
+func Configuration(view kv.View, o *messages.Object, to messages.GroupID) *messages.ConfigureLimits {
+	m := &messages.ConfigureLimits{Processor: o.Id, Limits: Limits(view, o.Id)}
+	if home := shard.Home(o.GetProcessor(), shard.SharedLimits); to != home && SpanShards(view) {
+		m.Home = uint32(home)
+	}
+	return m
+}
+
+// StartSpanning makes the homes count the limits of all processors with shards, and lets their durable functions
+// and classes spread. It follows the raise to Level080.
+func StartSpanning(c apply.Context) {
+	for _, o := range store.All(c, messages.Kind_KIND_PROCESSOR) {
+		if shard.IsSharded(o.GetProcessor()) && o.Status != store.Deleting {
+			if len(Limits(c, o.Id)) > 0 {
+				Send(c, o)
+			}
+			c.Reroute(o)
 		}
 	}
 }

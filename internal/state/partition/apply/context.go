@@ -78,6 +78,7 @@ type Context struct {
 	Cancels   bool                   // a turn has cancelled a child, which may be a step that must not start first
 	Same      bool                   // nothing was changed
 	Effects   []proto.Message
+	LimitMail []LimitMessage  // see package limits
 	Ends      []endCount      // calls that the command ended
 	Workflows []WorkflowEvent // pending workflow events, in order
 	reviews   []*review       // sockets whose exemptions may have changed

@@ -1,6 +1,18 @@
 package apply
 
-import "github.com/elasticcode/flow/internal/state/partition/state/limit"
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/elasticcode/flow/internal/state/partition/state/limit"
+	"github.com/elasticcode/flow/messages"
+)
+
+// LimitMessage is a message about a shared limit that the current command will send to another shard.
+type LimitMessage struct {
+	To      messages.GroupID
+	Limit   limit.ID
+	Message proto.Message
+}
 
 // Limit returns a processor's shared limit, or nil if it was never declared.
 func (ctx *Context) Limit(processor, name string) *limit.Limit {

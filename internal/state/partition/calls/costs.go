@@ -26,18 +26,34 @@ func estimate(k *socket.Socket, rec *call.Record) int64 {
 	return k.Config.Cost
 }
 
-func lacksEstimate(k *socket.Socket, rec *call.Record) bool {
-	return estimate(k, rec) == 0 && !rec.Overrides().HasCost()
+// declaredCost is what a limit needs to charge an attempt.
+type declaredCost struct {
+	estimate int64
+	learned  bool   // there is no estimate, so the recent real cost applies
+	step     string // the name under which that is stored
+}
+
+func costOf(k *socket.Socket, rec *call.Record) declaredCost {
+	cost := estimate(k, rec)
+	return declaredCost{cost, cost == 0 && !rec.Overrides().HasCost(), rec.Step.GetClosure().GetName()}
+}
+
+// costOfStandIn is costOf for a call in another shard. k is nil if home lacks its socket.
+func costOfStandIn(k *socket.Socket, s *messages.StandIn) declaredCost {
+	if s.Estimate != nil || k == nil {
+		return declaredCost{estimate: validCost(s.GetEstimate())}
+	}
+	return declaredCost{k.Config.Cost, k.Config.Cost == 0 && k.Stage != socket.Removed, s.Step}
 }
 
 // charge counts the cost of an attempt that starts. Without a declared estimate, that is its function's recent
 // real cost. If there is none yet, the attempt is a trial.
-func charge(ctx *apply.Context, l *limit.Limit, key *limit.Key, k *socket.Socket, rec *call.Record) *messages.Charge {
-	if !l.CountsCosts(key) || !lacksEstimate(k, rec) || ctx.Partition.Level < messages.Level080 {
-		return l.Charge(key, estimate(k, rec), ctx.Now)
+func charge(ctx *apply.Context, l *limit.Limit, key *limit.Key, k *socket.Socket, declared declaredCost) *messages.Charge {
+	if !l.CountsCosts(key) || !declared.learned || ctx.Partition.Level < messages.Level080 {
+		return l.Charge(key, declared.estimate, ctx.Now)
 	}
 	recent := limit.LoadEstimates(ctx.Tx, k.Number)
-	cost, known := recent.Of(rec.Step.GetClosure().GetName())
+	cost, known := recent.Of(declared.step)
 	if !known {
 		recent.Trial = true
 		recent.Save(ctx.Tx)
@@ -50,25 +66,21 @@ func charge(ctx *apply.Context, l *limit.Limit, key *limit.Key, k *socket.Socket
 // AwaitsTrial reports whether the first call of a queue must wait until another attempt reveals a cost. key is
 // that of the queue's first offer.
 func AwaitsTrial(view kv.View, k *socket.Socket, l *limit.Limit, q *limit.Queue, key *limit.Key) bool {
-	if k.Leased == 0 || !l.CountsCosts(key) {
+	if !l.CountsCosts(key) {
 		return false
 	}
 	recent := limit.LoadEstimates(view, k.Number)
 	if !recent.Trial {
 		return false
 	}
-	rec := call.At(view, call.Place{Seq: key.Lane(q.Number).Calls.First.Order})
-	_, known := recent.Of(rec.Step.GetClosure().GetName())
-	return !known && lacksEstimate(k, rec)
-}
-
-// endTrial lets the next attempt without an estimate start. The lease of rec has ended.
-func endTrial(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
-	if rec.Charge.GetTrial() {
-		recent := limit.LoadEstimates(ctx.Tx, k.Number)
-		recent.Trial = false
-		recent.Save(ctx.Tx)
+	var declared declaredCost
+	if seq := key.Lane(q.Number).Calls.First.Order; q.Shard != 0 {
+		declared = costOfStandIn(k, l.StandIn(view, q.Shard, seq))
+	} else {
+		declared = costOf(k, call.At(view, call.Place{Seq: seq}))
 	}
+	_, known := recent.Of(declared.step)
+	return !known && declared.learned
 }
 
 func validCost(cost int64) int64 { return max(0, min(cost, messages.MaxCost)) }
@@ -84,11 +96,7 @@ func correctCost(ctx *apply.Context, lease slot.Lease, c *messages.Complete) {
 	if !isCharged(rec) {
 		return
 	}
-	k, cost := ctx.MustSocket(rec.Socket), validCost(*c.Cost)
-	if rec.Charge.Learned {
-		learnCost(ctx, k, rec, cost)
-	}
-	recharge(ctx, k, rec, cost)
+	recharge(ctx, ctx.MustSocket(rec.Socket), rec, validCost(*c.Cost), rec.Charge.Learned)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 
@@ -98,29 +106,45 @@ func refundUnreported(ctx *apply.Context, k *socket.Socket, rec *call.Record, c 
 	if c.Cost != nil || c.Outcome != messages.Outcome_OK || !isCharged(rec) || !rec.Charge.Learned {
 		return
 	}
-	if rec.Charge.Trial {
-		learnCost(ctx, k, rec, 0)
-	}
-	if rec.Charge.Cost != 0 {
-		recharge(ctx, k, rec, 0)
+	if rec.Charge.Trial || rec.Charge.Cost != 0 {
+		recharge(ctx, k, rec, 0, rec.Charge.Trial)
 	}
 }
 
-func learnCost(ctx *apply.Context, k *socket.Socket, rec *call.Record, cost int64) {
-	recent := limit.LoadEstimates(ctx.Tx, k.Number)
-	recent.Learn(rec.Step.GetClosure().GetName(), cost)
-	recent.Save(ctx.Tx)
+// recharge changes the cost of an attempt. If learns is set, its function's estimate follows. The caller writes
+// the record.
+func recharge(ctx *apply.Context, k *socket.Socket, rec *call.Record, cost int64, learns bool) {
+	l, m := limits.Must(ctx, k.Config.Processor, rec.SharedLimit), &messages.PlaceCost{Key: rec.LimitKey, Charge: rec.Charge, Cost: cost}
+	if learns {
+		m.Socket, m.Step = k.ID, rec.Step.GetClosure().GetName()
+	}
+	if l.IsAway() {
+		limits.ReportCost(ctx, l, m)
+	} else {
+		CorrectCharge(ctx, l, m)
+	}
+	rec.Charge = &messages.Charge{Cost: cost, At: rec.Charge.At, Learned: rec.Charge.Learned, Trial: rec.Charge.Trial}
 }
 
-// recharge changes the cost of an attempt. The caller writes the record.
-func recharge(ctx *apply.Context, k *socket.Socket, rec *call.Record, cost int64) {
-	l, key := limits.Of(ctx, k, rec)
-	l.Correct(key, rec.Charge, cost, ctx.Now)
+// CorrectCharge applies the real cost of an attempt in the shard that counts its limit.
+func CorrectCharge(ctx *apply.Context, l *limit.Limit, m *messages.PlaceCost) {
+	key, cost := ctx.LimitKey(l, m.Key), validCost(m.Cost)
+	if m.Socket != "" {
+		learnCost(ctx, m.Socket, m.Step, cost)
+	}
+	l.Correct(key, m.Charge, cost, ctx.Now)
 	if plant.On(plant.CostCorrectedTwice) {
-		l.Correct(key, rec.Charge, cost, ctx.Now)
+		l.Correct(key, m.Charge, cost, ctx.Now)
 	}
 	limits.Settle(ctx, l, key)
-	rec.Charge = &messages.Charge{Cost: cost, At: rec.Charge.At, Learned: rec.Charge.Learned, Trial: rec.Charge.Trial}
+}
+
+func learnCost(ctx *apply.Context, socketID, step string, cost int64) {
+	if k, ok := ctx.Socket(socketID); ok && k.Stage != socket.Removed { // home can remove a socket before another shard
+		recent := limit.LoadEstimates(ctx.Tx, k.Number)
+		recent.Learn(step, cost)
+		recent.Save(ctx.Tx)
+	}
 }
 
 // warnOfIgnoredCost adds one warning to a call whose cost no limit has counted. An agent adapter reports

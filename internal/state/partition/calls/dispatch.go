@@ -28,7 +28,7 @@ func Dispatch(ctx *apply.Context, p *processor.Processor) {
 		r.dispatch()
 		return
 	}
-	for p.Leases() {
+	for p.Leases() && !r.awaitsGrants() {
 		if p.Limits.Due() && r.serveLimit() {
 			continue
 		}

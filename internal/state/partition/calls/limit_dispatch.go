@@ -27,7 +27,7 @@ func MayStartLimited(k *socket.Socket, q *limit.Queue) bool {
 // one has.
 func (r *router) serveLimit() bool {
 	ctx, p := r.ctx, r.p
-	if len(p.Limits.Ready) == 0 || !p.Routes() && !p.Credits.Free(false) && !p.Credits.Free(true) {
+	if len(p.Limits.Ready) == 0 || !r.spansShards() && !p.Routes() && !p.Credits.Free(false) && !p.Credits.Free(true) {
 		return false
 	}
 	ctx.FlushCoalesced()
@@ -37,34 +37,63 @@ func (r *router) serveLimit() bool {
 	}
 	for _, name := range p.Limits.Ready {
 		l := limits.Must(ctx, p.ID, name)
-		if q := r.nextQueue(l); q != nil {
-			leaseLimited(ctx, p, l, q)
+		if l.IsAway() && r.serveAway(l) || !l.IsAway() && r.serveAtHome(l) {
 			return true
 		}
 	}
 	return false
 }
 
+// serveAtHome gives a limit's next place to a call or a stand-in, and reports whether it has.
+func (r *router) serveAtHome(l *limit.Limit) bool {
+	switch q := r.nextQueue(l); {
+	case q == nil || q.Shard != 0 && r.keepsPlace(l, q):
+		return false
+	case q.Shard != 0:
+		grantPlace(r.ctx, l, q)
+	default:
+		leaseLimited(r.ctx, r.p, l, q, r.ctx.LimitKey(l, q.Offers.First.Key), firstCall(r.ctx, l, q))
+	}
+	return true
+}
+
 // nextQueue returns the queue with the best offer, among those whose first call can start. It returns
 // nil if there is none.
 func (r *router) nextQueue(l *limit.Limit) (best *limit.Queue) {
 	for _, q := range l.Queues {
-		if q.Offers.Len == 0 || best != nil && !precedes(r.ctx, l, q, best) {
+		if !l.HasOffer(q) || best != nil && !precedes(r.ctx, l, q, best) || !r.mayTakePlace(l, q) {
 			continue
 		}
-		k := r.ctx.SocketByNumber(q.Socket)
-		if !MayStartLimited(k, q) || AwaitsTrial(r.ctx.Tx, k, l, q, r.ctx.LimitKey(l, q.Offers.First.Key)) {
-			continue
-		}
-		if routes := r.p.Routes(); routes && r.hasSlot(k, r.read(firstCall(r.ctx, l, q))) || !routes && r.p.Credits.Free(k.Config.Alone) {
+		if q.Shard != 0 || r.hasSlotFor(r.ctx.SocketByNumber(q.Socket), firstCall(r.ctx, l, q)) {
 			best = q
 		}
 	}
 	return best
 }
 
+// mayTakePlace reports whether the first call of a queue at home lacks at most a slot. The shard of a stand-in
+// checks its own socket.
+func (r *router) mayTakePlace(l *limit.Limit, q *limit.Queue) bool {
+	if q.Socket == 0 {
+		return true
+	}
+	k := r.ctx.SocketByNumber(q.Socket)
+	return (q.Shard != 0 || MayStartLimited(k, q)) && !AwaitsTrial(r.ctx.Tx, k, l, q, r.ctx.LimitKey(l, q.Offers.First.Key))
+}
+
+// hasSlotFor is hasSlot for any processor. It reads the call only if that is necessary.
+func (r *router) hasSlotFor(k *socket.Socket, seq uint64) bool {
+	if r.p.Routes() {
+		return r.hasSlot(k, r.read(seq))
+	}
+	return r.p.Credits.Free(k.Config.Alone)
+}
+
 func precedes(ctx *apply.Context, l *limit.Limit, a, b *limit.Queue) bool {
 	if a.Offers.First == b.Offers.First { // the same key and priority
+		if a.Shard != b.Shard {
+			return isOlder(ctx, l, a, b)
+		}
 		return firstCall(ctx, l, a) < firstCall(ctx, l, b)
 	}
 	return a.Offers.First.Before(b.Offers.First)
@@ -75,11 +104,11 @@ func firstCall(ctx *apply.Context, l *limit.Limit, q *limit.Queue) uint64 {
 	return ctx.LimitKey(l, q.Offers.First.Key).Lane(q.Number).Calls.First.Order
 }
 
-// leaseLimited gives a place and a slot to the first call of a queue. If a setting has changed and its
+// leaseLimited gives a place and a slot to a call of a queue and a key. If a setting has changed and its
 // timer has not reached the call yet, it applies that change instead.
-func leaseLimited(ctx *apply.Context, p *processor.Processor, l *limit.Limit, q *limit.Queue) {
-	k, key, rec := ctx.SocketByNumber(q.Socket), ctx.LimitKey(l, q.Offers.First.Key), Load(ctx, firstCall(ctx, l, q))
-	if cause, _ := key.Blocked(l.PerKey); cause != "" || !belongsIn(ctx, k, rec, l, key.Name, q) {
+func leaseLimited(ctx *apply.Context, p *processor.Processor, l *limit.Limit, q *limit.Queue, key *limit.Key, seq uint64) {
+	k, rec := ctx.SocketByNumber(q.Socket), Load(ctx, seq)
+	if l.KeyBlocked(key) || !belongsIn(ctx, k, rec, l, key.Name, q) {
 		ctx.Leased++
 		moveQueued(ctx, k, rec)
 		return
@@ -102,22 +131,29 @@ func leaseLimited(ctx *apply.Context, p *processor.Processor, l *limit.Limit, q 
 	stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
 	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
 	start := lease(ctx, p, k, rec, ctx.Recent.Calls.Arguments(ctx.Tx, rec))
-	addLimitSpacings(start, l, key, rec.Charge)
+	addLimitSpacings(ctx.Tx, start, l, key, rec)
 	rec.SharedLimit, rec.LimitKey, rec.LimitAttempt = l.Name, key.Name, rec.Attempt
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 
 // takePlace counts an attempt and its cost, and ends the turns of its limit and key. The caller settles both.
 func takePlace(ctx *apply.Context, p *processor.Processor, l *limit.Limit, key *limit.Key, k *socket.Socket, rec *call.Record) {
-	l.Start(l.Total, ctx.Now)
-	key.Start(l.PerKey, ctx.Now)
-	rec.Charge = charge(ctx, l, key, k, rec)
-	key.Ticket = 0
+	if l.IsAway() {
+		rec.Charge = limits.Use(ctx, l, key, rec.Seq).Charge
+	} else {
+		l.Start(l.Total, ctx.Now)
+		key.Start(l.PerKey, ctx.Now)
+		rec.Charge = charge(ctx, l, key, k, costOf(k, rec))
+	}
+	key.Ticket, l.KeptUntil = 0, 0
 	p.Limits.LimitServed(l.Name, &p.Turns)
 }
 
-func addLimitSpacings(start *messages.Start, l *limit.Limit, key *limit.Key, charge *messages.Charge) {
-	total, own := l.Rules(l.Total), key.Rules(l.PerKey)
+func addLimitSpacings(view kv.View, start *messages.Start, l *limit.Limit, key *limit.Key, rec *call.Record) {
+	total, own, charge := l.Rules(l.Total), key.Rules(l.PerKey), rec.Charge
+	if g := l.StandIn(view, rec.ID().Partition(), rec.Seq).GetGrant(); g != nil { // only home has the overrides
+		total, own = limit.Rules{Rate: g.Rate, CostRate: g.CostRate}, limit.Rules{Rate: g.KeyRate, CostRate: g.KeyCostRate}
+	}
 	ratelimits.AddSpacing(start, total.RateLimit(), true, "limit", l.Name)
 	if charge != nil && total.CostRate != "" {
 		ratelimits.AddCostSpacing(start, charge.Gap, limit.CostDuration(total.CostRate, charge.Cost), "limit cost", l.Name)
@@ -134,6 +170,6 @@ func addStoredLimitSpacings(view kv.View, start *messages.Start, rec *call.Recor
 		return
 	}
 	if l := limit.Load(view, limit.ID{Processor: start.Processor, Name: rec.SharedLimit}); l != nil {
-		addLimitSpacings(start, l, l.LoadKey(view, rec.LimitKey), rec.Charge)
+		addLimitSpacings(view, start, l, l.LoadKey(view, rec.LimitKey), rec)
 	}
 }

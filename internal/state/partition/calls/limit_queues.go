@@ -76,6 +76,9 @@ func enterLimit(ctx *apply.Context, k *socket.Socket, l *limit.Limit, rec *call.
 	route := limit.Route{Socket: k.Number, Version: VersionOf(ctx.Tx, ctx.Processor(l.Processor), k, rec), Class: class}
 	rec.Held, rec.SharedLimit, rec.LimitKey = messages.Hold_HOLD_LIMIT, l.Name, key.Name
 	rec.LimitQueue = l.Push(ctx.Tx, key, route, limitEntry(EntryOf(k, rec)), 1)
+	if l.IsAway() {
+		wantPlace(ctx, l, key.Name, rec.LimitQueue, k, rec, 1)
+	}
 	limits.Settle(ctx, l, key)
 }
 
@@ -83,6 +86,7 @@ func enterLimit(ctx *apply.Context, k *socket.Socket, l *limit.Limit, rec *call.
 func leaveLimit(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	l, key := limits.Of(ctx, k, rec)
 	l.Remove(ctx.Tx, key, rec.LimitQueue, limitEntry(EntryOf(k, rec)), 1)
+	limits.Withdraw(ctx, l, rec.Seq)
 	rec.Held, rec.LimitQueue = messages.Hold_HOLD_NONE, 0
 	limits.Settle(ctx, l, key)
 }
@@ -94,6 +98,7 @@ func offerToLimit(ctx *apply.Context, key *keyed.Key) bool {
 	if offer := &key.Limited; offer.Calls != 0 {
 		l := limits.Must(ctx, k.Config.Processor, offer.Limit)
 		l.Recount(ctx.LimitKey(l, offer.Key), offer.Queue, offer.Calls, key.Waiting)
+		limits.Recount(ctx, l, key.Next.Seq, key.Waiting)
 		offer.Calls = key.Waiting
 		return true
 	}
@@ -120,6 +125,9 @@ func putLimitOffer(ctx *apply.Context, k *socket.Socket, l *limit.Limit, key *ke
 	limitKey := ctx.LimitKey(l, name)
 	queue := l.Push(ctx.Tx, limitKey, route, limitEntry(key.Next), key.Waiting)
 	key.Limited = keyed.LimitOffer{Limit: l.Name, Key: name, Queue: queue, Calls: key.Waiting}
+	if l.IsAway() {
+		wantPlace(ctx, l, name, queue, k, call.At(ctx.Tx, call.Place{Seq: key.Next.Seq}), key.Waiting)
+	}
 	limits.Settle(ctx, l, limitKey)
 }
 
@@ -128,6 +136,7 @@ func withdrawLimitOffer(ctx *apply.Context, key *keyed.Key) {
 	l := limits.Must(ctx, ctx.SocketByNumber(key.Next.Socket).Config.Processor, offer.Limit)
 	limitKey := ctx.LimitKey(l, offer.Key)
 	l.Remove(ctx.Tx, limitKey, offer.Queue, limitEntry(key.Next), offer.Calls)
+	limits.Withdraw(ctx, l, key.Next.Seq)
 	key.Limited = keyed.LimitOffer{}
 	limits.Settle(ctx, l, limitKey)
 }
@@ -170,6 +179,9 @@ func moveQueued(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 
 // belongsIn reports whether a call still belongs in the limit, key and queue that it waits in.
 func belongsIn(ctx *apply.Context, k *socket.Socket, rec *call.Record, l *limit.Limit, key string, q *limit.Queue) bool {
+	if l.IsAway() && l.StandIn(ctx.Tx, ctx.Group, rec.Seq) == nil { // it has waited since before Level080
+		return false
+	}
 	holds := k.Holder.Seq == rec.Seq
 	return !l.Dropped && LimitName(k, rec) == l.Name && limitKeyOf(ctx, l, rec) == key && holds == isOrdered(k, rec) && holds == (q.Class == limit.Holder)
 }
@@ -255,23 +267,24 @@ func exemptPosition(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 }
 
 // limitDeadlock returns a failure if a call blocks an attempt that has a place in the call's own limit.
-// Free places make no difference, so that the mistake also shows without load.
+// Free places make no difference, so that the mistake also shows without load. If only home can tell, the
+// call fails on its response.
 func limitDeadlock(ctx *apply.Context, k *socket.Socket, rec *call.Record) *messages.Failure {
 	if !rec.Blocking {
 		return nil
 	}
 	l := limitOf(ctx, k, rec)
-	if l == nil {
-		return nil
+	switch caller := messages.CallIDFrom(rec.Parent); {
+	case l == nil:
+	case l.IsAway() && caller.Partition() != ctx.Group:
+		limits.ReportCaller(ctx, l, &messages.PlaceCaller{Seq: rec.Seq, Caller: rec.Parent})
+	case HasPlace(ctx, l, caller):
+		return callerHoldsPlace(k, l)
 	}
-	place, ok := call.Find(ctx.Tx, messages.CallIDFrom(rec.Parent))
-	if !ok {
-		return nil
-	}
-	parent := call.At(ctx.Tx, place)
-	if parent.State != messages.CallState_RUNNING || !parent.HasLimitPlace() || parent.SharedLimit != l.Name || ctx.MustSocket(parent.Socket).Config.Processor != l.Processor {
-		return nil
-	}
+	return nil
+}
+
+func callerHoldsPlace(k *socket.Socket, l *limit.Limit) *messages.Failure {
 	return &messages.Failure{Type: messages.FailureDeadlock,
 		Message: stable.Sprintf("%s needs shared limit %q, which its caller holds while it waits for this call", k.Config.Name, l.Name)}
 }

@@ -108,7 +108,6 @@ func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec 
 	k := ctx.MustSocket(rec.Socket)
 	unlease(ctx, k)
 	if rec.HasLimitPlace() {
-		endTrial(ctx, k, rec)
 		limits.Release(ctx, k, rec)
 	}
 	actordata.ReleaseSnapshot(ctx, rec)

@@ -20,6 +20,7 @@ func keepsLease(ctx *apply.Context, lease slot.Lease, c *messages.Complete) bool
 }
 
 // isRatedOrPaused reports whether a rate limit or a pause applies to each start of a running call.
+// A shard must assume that of a limit that its home counts.
 func isRatedOrPaused(ctx *apply.Context, rec *call.Record) bool {
 	k := ctx.MustSocket(rec.Socket)
 	p := ctx.Processor(k.Config.Processor)
@@ -33,7 +34,7 @@ func isRatedOrPaused(ctx *apply.Context, rec *call.Record) bool {
 		return false
 	}
 	l := ctx.Limit(p.ID, rec.SharedLimit)
-	return l != nil && (ratesOrPauses(&l.Usage, l.Total) || ratesOrPauses(&ctx.LimitKey(l, rec.LimitKey).Usage, l.PerKey))
+	return l != nil && (l.IsAway() || ratesOrPauses(&l.Usage, l.Total) || ratesOrPauses(&ctx.LimitKey(l, rec.LimitKey).Usage, l.PerKey))
 }
 
 func ratesOrPauses(u *limit.Usage, declared limit.Rules) bool {

@@ -26,7 +26,7 @@ type router struct {
 
 func (r *router) dispatch() {
 	ctx, p := r.ctx, r.p
-	for p.Leases() && (len(p.VersionQueues)+len(p.Limits.Ready) > 0 || p.Turns.Any() && (p.CanServe() || p.CanBeat() || len(p.Config.Versions) > 0)) {
+	for p.Leases() && !r.awaitsGrants() && (len(p.VersionQueues)+len(p.Limits.Ready) > 0 || p.Turns.Any() && (p.CanServe() || p.CanBeat() || len(p.Config.Versions) > 0)) {
 		ctx.FlushCoalesced()
 		if ctx.Leased >= ctx.MaxLeases() {
 			ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.Dispatch, Target: p.ID})

@@ -25,9 +25,9 @@ func StepConfig(c *messages.ConfigureSocket) *messages.ConfigureSocket {
 		Kind: messages.FunctionKind_FUNCTION_STEP, Retention: c.Retention, Alone: c.Alone, SharedLimit: c.SharedLimit, Cost: c.Cost, AfterRetries: c.AfterRetries}
 }
 
-// stepSocket returns the socket for a function's steps, and opens it if necessary. It stays open until
+// OpenStepSocket returns the socket for a function's steps, and opens it if necessary. It stays open until
 // the function's socket is removed.
-func stepSocket(ctx *apply.Context, k *socket.Socket) *socket.Socket {
+func OpenStepSocket(ctx *apply.Context, k *socket.Socket) *socket.Socket {
 	id := messages.StepSocket(k.ID)
 	steps, ok := ctx.Socket(id)
 	if !ok {
@@ -51,7 +51,7 @@ func asCall(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.H
 		return r, nil
 	}
 	converted := &messages.Request{Number: r.Number, Target: k.Config.Name, Digest: r.Digest, Ordinal: r.Ordinal, Awaited: r.Awaited,
-		Policy: r.Policy, RunTags: r.RunTags, Socket: stepSocket(ctx, k).ID, Partition: uint32(ctx.Group)}
+		Policy: r.Policy, RunTags: r.RunTags, Socket: OpenStepSocket(ctx, k).ID, Partition: uint32(ctx.Group)}
 	closure := &messages.Closure{Name: call.Cut(r.Target, messages.MaxStepName), Turn: h.Turns + 1, Tag: rec.Attempt, SharedLimit: stepLimit(ctx, r)}
 	if ctx.Partition.Level >= messages.LevelRunTags {
 		closure.Tags = tags.OfStep(rec.Call, r.RunTags)

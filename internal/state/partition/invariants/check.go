@@ -292,8 +292,8 @@ func (c *check) turns() {
 		ring := p.Turns.Sockets()
 		slices.Sort(ring)
 		c.that(slices.Equal(ring, rings[p.ID]), "processor %s has sockets %v in its dispatch rotation, but the sockets with runnable calls are %v", p.ID, ring, rings[p.ID])
-		c.that(!p.Leases() || !c.mustDispatch(p) || goesOn[p.ID] || c.partition.DiskHold, "processor %s has a slot with free capacity and a runnable call, but did not dispatch the call", p.ID)
-		c.that(!(p.Leases() && p.CanBeat()) || p.Routes() || goesOn[p.ID] || c.partition.DiskHold, "processor %s has a free beat slot and a tick, but did not dispatch the tick", p.ID)
+		c.that(!p.Leases() || !c.mustDispatch(p) || goesOn[p.ID] || c.partition.DiskHold || c.awaitsGrants(p), "processor %s has a slot with free capacity and a runnable call, but did not dispatch the call", p.ID)
+		c.that(!(p.Leases() && p.CanBeat()) || p.Routes() || goesOn[p.ID] || c.partition.DiskHold || c.awaitsGrants(p), "processor %s has a free beat slot and a tick, but did not dispatch the tick", p.ID)
 		c.that(p.Sockets == sockets[p.ID], "processor %s has a wrong socket count: recorded %d, found %d", p.ID, p.Sockets, sockets[p.ID])
 		delete(rings, p.ID)
 	}

@@ -29,12 +29,14 @@ type limitRecount struct {
 	calls            map[limitLane][]limit.Entry
 	stored           uint64 // store keys that were found
 	timers, sweeps   int
+	reviews          int
 }
 
 // sharedLimits compares the shared limits with the leases and the waiting calls.
 func (c *check) sharedLimits() {
 	r, ready := c.recountLimits(), 0
 	for _, l := range limit.All(c.view, "") {
+		c.standIns(l, r)
 		c.sharedLimit(l, r)
 		p := processor.Load(c.view, l.Processor, nil)
 		c.that(l.Ready() == slices.Contains(p.Limits.Ready, l.Name), "shared limit %v disagrees with its processor about being ready", l.ID)
@@ -50,6 +52,7 @@ func (c *check) sharedLimits() {
 	c.that(len(r.running)+len(r.calls) == 0, "shared limits lack the places %v and the calls %v", r.running, r.calls)
 	c.that(r.stored == limit.Count(c.view), "shared limits have unexpected store keys; want %d", r.stored)
 	c.that(r.timers == len(c.timersOf(timer.Limit)) && r.sweeps == len(c.timersOf(timer.LimitKeys)), "shared limits do not have exactly %d timers and %d sweeps", r.timers, r.sweeps)
+	c.that(r.reviews == len(c.timersOf(timer.Places)), "shared limits do not have exactly %d reviews", r.reviews)
 }
 
 func (c *check) recountLimits() *limitRecount {
@@ -96,7 +99,7 @@ func (c *check) sharedLimit(l *limit.Limit, r *limitRecount) {
 	for _, q := range l.Queues {
 		counted[q.Number] = q.Waiting
 		c.limitList(l, q.Offers, slices.Collect(l.Offers(c.view, q)), offers[q.Number], r)
-		c.that(!l.Dropped || c.continues(timer.LimitCalls, uint64(q.Socket)), "calls wait in the dropped limit %v", l.ID)
+		c.that(!l.Dropped || q.Shard != 0 || c.continues(timer.LimitCalls, uint64(q.Socket)), "calls wait in the dropped limit %v", l.ID)
 	}
 	c.that(maps.Equal(counted, queued), "the queues of shared limit %v count %v, want %v", l.ID, counted, queued)
 	if c.limitTimer(&l.Usage, limits.Timer(l, nil), r); l.Sweeping {
@@ -116,7 +119,7 @@ func (c *check) limitKey(l *limit.Limit, key *limit.Key, r *limitRecount) {
 		delete(r.calls, id)
 	}
 	cause, _ := key.Blocked(l.PerKey)
-	c.that(key.Waiting == waiting && ((cause == "" && waiting > 0) == (key.Ticket != 0) || l.Sweeping),
+	c.that(key.Waiting == waiting && ((!l.KeyBlocked(key) && waiting > 0) == (key.Ticket != 0) || l.Sweeping),
 		"key %q of shared limit %v counts %d of %d waiting calls, has ticket %d and is blocked by %q", key.Name, l.ID, key.Waiting, waiting, key.Ticket, cause)
 	c.that(key.Running+key.Waiting > 0 || key.Timer != 0 || key.Overrides != limit.Overrides{}, "idle key %q of shared limit %v has a record", key.Name, l.ID)
 	c.limitTimer(&key.Usage, limits.Timer(l, key), r)
@@ -140,12 +143,18 @@ func (c *check) limitTimer(u *limit.Usage, t timer.Timer, r *limitRecount) {
 
 // limitDispatched checks that no slot is free for the calls of a limit that is ready.
 func (c *check) limitDispatched(p *processor.Processor, l *limit.Limit) {
-	if !p.Leases() || p.Routes() || c.partition.DiskHold || slices.ContainsFunc(c.timersOf(timer.Dispatch), func(t timer.Timer) bool { return t.Target == p.ID }) {
+	if !p.Leases() || p.Routes() || c.partition.DiskHold || c.awaitsGrants(p) || slices.ContainsFunc(c.timersOf(timer.Dispatch), func(t timer.Timer) bool { return t.Target == p.ID }) {
 		return
 	}
 	for _, q := range l.Queues {
+		if q.Shard != 0 {
+			c.that(!l.HasOffer(q) || l.KeptUntil > limit.Expired || p.Config.GetShards() < 2 || c.partition.Level < messages.Level080 ||
+				q.Socket != 0 && calls.AwaitsTrial(c.view, c.socketByNumber(q.Socket), l, q, l.LoadKey(c.view, q.Offers.First.Key)),
+				"shared limit %v has a free place, but did not grant it to partition %d", l.ID, q.Shard)
+			continue
+		}
 		k := c.socketByNumber(q.Socket)
-		waits := q.Offers.Len == 0 || !calls.MayStartLimited(k, q) || calls.AwaitsTrial(c.view, k, l, q, l.LoadKey(c.view, q.Offers.First.Key))
+		waits := q.Offers.Len == 0 || l.IsAway() && !l.NeedsSlot(q) || !calls.MayStartLimited(k, q) || calls.AwaitsTrial(c.view, k, l, q, l.LoadKey(c.view, q.Offers.First.Key))
 		c.that(waits || !p.Credits.Free(k.Config.Alone), "shared limit %v has a free place and a free slot, but did not dispatch a call of socket %s", l.ID, k.ID)
 	}
 }
@@ -157,6 +166,17 @@ func (c *check) trials() {
 		for _, lease := range s.Leases {
 			if rec, ok := call.Get(c.view, lease.Seq); ok && rec.HasLimitPlace() && rec.Charge.GetTrial() {
 				running[rec.Socket]++
+			}
+		}
+	}
+	for _, l := range limit.All(c.view, "") { // only home counts the trials of other shards
+		for s := range l.PlacedStandIns(c.view) {
+			switch {
+			case !s.Grant.Charge.GetTrial():
+			case l.IsAway() && s.Started:
+				running[s.Socket]--
+			case !l.IsAway() && c.socketByNumber(s.SocketNumber).Stage != socket.Removed:
+				running[s.Socket]++
 			}
 		}
 	}

@@ -18,7 +18,7 @@ func configure(ctx *apply.Context, m *messages.ConfigureLimits) (*messages.Reply
 	listed := map[string]bool{}
 	for _, d := range m.Limits {
 		listed[d.Name] = true
-		declared := limit.Declaration{PerTag: d.PerTag, Undeclared: d.Undeclared,
+		declared := limit.Declaration{PerTag: d.PerTag, Undeclared: d.Undeclared, Home: messages.GroupID(m.Home),
 			Total:  limit.Rules{Concurrency: uint64(d.Concurrency), Rate: d.RateLimit},
 			PerKey: limit.Rules{Concurrency: uint64(d.KeyConcurrency), Rate: d.KeyRate}}
 		if ctx.Partition.Level >= messages.Level070 {
@@ -50,18 +50,25 @@ func RemoveAll(ctx *apply.Context, processor string) {
 
 // declare changes a limit's declaration. Timers apply it to the keys and the waiting calls.
 func declare(ctx *apply.Context, l *limit.Limit, d limit.Declaration) {
-	if d.Dropped || d.PerTag != l.PerTag {
+	if d.Dropped || l.StandIns > 0 {
+		d.Home = l.Home // its stand-ins must still end there
+	}
+	if d.Dropped || d.PerTag != l.PerTag || d.Home != l.Home {
 		for _, q := range l.Queues {
-			ctx.SetTimer(RequeueTimer(ctx.Now, q.Socket, 0))
+			if q.Shard == 0 { // the other shards move their own calls
+				ctx.SetTimer(RequeueTimer(ctx.Now, q.Socket, 0))
+			}
 		}
 	}
-	if d.Dropped || d.PerKey != l.PerKey {
+	if d.Dropped || d.PerKey != l.PerKey || d.Home != l.Home {
 		if !l.Sweeping {
 			ctx.SetTimer(sweepTimer(ctx, l))
 		}
 		l.Sweeping, l.SweepFrom = true, ""
 	}
-	l.Declaration = d
+	if l.Declaration = d; d.Dropped {
+		l.AskedUntil = 0
+	}
 	Settle(ctx, l, nil)
 }
 
@@ -96,7 +103,8 @@ func SweepKeys(ctx *apply.Context, t timer.Timer, budget int) int {
 	}
 	if p := ctx.Processor(l.Processor); l.Sweeping {
 		ctx.SetTimer(sweepTimer(ctx, l))
-	} else if l.Dropped && p.Config == nil && p.Sockets == 0 {
+	} else if l.Dropped && p.Config == nil && p.Sockets == 0 && l.StandIns == 0 {
+		dropReview(ctx, l)
 		l.Delete(ctx.Tx)
 		ctx.Limits.Drop(id)
 	}

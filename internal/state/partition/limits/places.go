@@ -1,6 +1,8 @@
 package limits
 
 import (
+	"slices"
+
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/limit"
@@ -17,6 +19,10 @@ func Settle(ctx *apply.Context, l *limit.Limit, key *limit.Key) {
 		l.UpdateOffers(ctx.Tx, key)
 	}
 	advance(ctx, l, nil, &l.Usage, l.Total)
+	if l.KeptUntil != 0 && !slices.ContainsFunc(l.Queues, func(q *limit.Queue) bool { return q.Shard == 0 }) {
+		l.KeptUntil = 0
+	}
+	scheduleReview(ctx, l)
 	p, ready := ctx.Processor(l.Processor), l.Ready()
 	if p.Limits.Set(l.Name, ready); ready {
 		ctx.MarkReady(p)
@@ -81,7 +87,23 @@ func Release(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	}
 	l.Running--
 	key.Running--
+	if s := l.StandIn(ctx.Tx, ctx.Group, rec.Seq); s != nil {
+		endOwn(ctx, l, s)
+	} else {
+		EndTrial(ctx, k.Number, rec.Charge)
+	}
 	Settle(ctx, l, key)
+}
+
+// EndTrial lets a socket's next attempt without an estimate start, if the attempt with a charge was its trial.
+func EndTrial(ctx *apply.Context, socket uint32, charge *messages.Charge) {
+	if !charge.GetTrial() {
+		return
+	}
+	if recent := limit.LoadEstimates(ctx.Tx, socket); recent.Trial { // a removed socket has no estimates
+		recent.Trial = false
+		recent.Save(ctx.Tx)
+	}
 }
 
 // Pause stops the starts of a snoozing attempt's limit or key for a delay in microseconds. scope is
@@ -93,14 +115,22 @@ func Pause(ctx *apply.Context, k *socket.Socket, rec *call.Record, scope string,
 	case !rec.HasLimitPlace():
 		return "pause was ignored, because the call has no shared limit"
 	}
-	l, key := Of(ctx, k, rec)
-	u := &l.Usage
-	if scope == messages.PauseKey {
+	PauseStarts(ctx, Must(ctx, k.Config.Processor, rec.SharedLimit), &messages.PlacePause{Key: rec.LimitKey, Scope: scope, Delay: delay})
+	return ""
+}
+
+// PauseStarts applies a pause in the shard that counts the limit.
+func PauseStarts(ctx *apply.Context, l *limit.Limit, m *messages.PlacePause) {
+	if l.IsAway() {
+		report(ctx, l, &messages.PlaceChange{Change: &messages.PlaceChange_Pause{Pause: m}})
+		return
+	}
+	key, u := ctx.LimitKey(l, m.GetKey()), &l.Usage
+	if m.GetScope() == messages.PauseKey {
 		u = &key.Usage
 	}
-	u.PausedUntil = max(u.PausedUntil, ctx.Now+min(delay, messages.MaxLimitPause.Microseconds()))
+	u.PausedUntil = max(u.PausedUntil, ctx.Now+min(m.GetDelay(), messages.MaxLimitPause.Microseconds()))
 	Settle(ctx, l, key)
-	return ""
 }
 
 // Erase deletes the history of an erased call's key, unless the key has other calls.
@@ -109,9 +139,17 @@ func Erase(ctx *apply.Context, rec *call.Record) {
 		return
 	}
 	if l := ctx.Limit(ctx.MustSocket(rec.Socket).Config.Processor, rec.SharedLimit); l != nil {
-		if key := ctx.LimitKey(l, rec.LimitKey); key.Running+key.Waiting == 0 {
-			key.ForgetHistory()
-			Settle(ctx, l, key)
-		}
+		EraseKey(ctx, l, rec.LimitKey)
+	}
+}
+
+// EraseKey deletes the history of a key that has no calls, also at home.
+func EraseKey(ctx *apply.Context, l *limit.Limit, name string) {
+	if l.IsAway() {
+		report(ctx, l, &messages.PlaceChange{Change: &messages.PlaceChange_Erased{Erased: name}})
+	}
+	if key := ctx.LimitKey(l, name); key.Running+key.Waiting == 0 {
+		key.ForgetHistory()
+		Settle(ctx, l, key)
 	}
 }

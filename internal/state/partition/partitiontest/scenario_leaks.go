@@ -1,6 +1,7 @@
 package partitiontest
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/invariants"
+	"github.com/elasticcode/flow/internal/state/partition/state/limit"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/queue"
@@ -131,7 +133,14 @@ func deleteObjects(r *conditions.Replica) {
 
 // losePeers acknowledges the messages to other partitions, and ends the waits for their responses.
 func (s *Scenario) losePeers(r *conditions.Replica) {
-	for to := range outbox.Numbers(r.State.Clone()) {
+	peers := maps.Collect(outbox.Numbers(r.State))
+	for _, l := range limit.All(r.State, "") {
+		for standIn := range l.AllStandIns(r.State) {
+			peers[limit.ShardOf(standIn)] = 0
+		}
+	}
+	delete(peers, s.Group)
+	for _, to := range slices.Sorted(maps.Keys(peers)) {
 		r.Do(&messages.Delivered{To: uint32(to), Seq: outbox.Last(r.State, to)})
 		tx := kv.NewOverlay(r.State)
 		_, err := (&partition.Machine{Group: s.Group}).WriteOff(tx, 1, r.Now, partition.Loss{Partition: to})

@@ -179,7 +179,7 @@ func isTwinEffect(effect proto.Message) bool {
 // movePositions updates the positions of calls in a command, because the twin's calls lie between them.
 func (t *twin) movePositions(step conditions.Step, m proto.Message) {
 	conditions.Rewrite(m, func(f conditions.Field, value any) any {
-		if seq, ok := value.(uint64); ok && f.Is("Step.workflow", "EraseRemains.blocks") {
+		if seq, ok := value.(uint64); ok && f.Is("Step.workflow", "EraseRemains.blocks", "PlaceGrant.seq", "GrantPlaces.deadlocked") {
 			for _, rec := range records(step.Before) {
 				if place, found := call.Find(t.State, rec.ID()); found && rec.Seq == seq {
 					return place.Seq

@@ -28,14 +28,17 @@ const (
 	checkInterval = 5 * time.Second
 )
 
-// LendSlots records another shard's message. Balance responds to it. A shard that lacks its configuration
-// ignores the message, and lends nothing to the sender until that wants slots again.
+// LendSlots records another shard's message. Balance responds to it. A shard that cannot lend yet ignores
+// the message, and StartLending has the sender repeat it.
 func LendSlots(ctx *apply.Context, m *messages.LendSlots) *messages.Reply {
 	p := ctx.Processor(m.Processor)
 	if len(p.Config.GetLenders()) == 0 || !isOtherPartition(ctx, m.From) {
 		return ctx.Unchanged(&messages.Reply{})
 	}
 	a := p.Loans.Account(messages.GroupID(m.From))
+	if isGreeting := !a.Wants && !m.Wants && m.LentSlots+m.LentCalls+m.ReturnedSlots+m.ReturnedCalls == 0; isGreeting {
+		a.Asked = false
+	}
 	a.Wants = m.Wants
 	a.Borrowed = a.Borrowed.Plus(processor.Amount{int(m.LentSlots), int(m.LentCalls)})
 	a.Lent = a.Lent.Minus(processor.Amount{int(m.ReturnedSlots), int(m.ReturnedCalls)}).Within(a.Lent)
@@ -45,6 +48,19 @@ func LendSlots(ctx *apply.Context, m *messages.LendSlots) *messages.Reply {
 	p.SaveLoans(ctx.Tx)
 	ctx.MarkReady(p)
 	return &messages.Reply{}
+}
+
+// StartLending follows a processor's configuration. before are its previous lenders. If there were none, the shard
+// may have ignored requests, so it greets the possible senders with a message that has no news.
+func StartLending(ctx *apply.Context, p *processor.Processor, before []uint32) {
+	if len(before) > 0 || !slices.Contains(p.Config.Lenders, uint32(ctx.Group)) {
+		return
+	}
+	for _, other := range p.Config.Lenders {
+		if isOtherPartition(ctx, other) && outbox.AppliedFrom(ctx.Tx, messages.GroupID(other)) > 0 {
+			values.Mail(ctx, messages.GroupID(other), &messages.LendSlots{Processor: p.ID, From: uint32(ctx.Group)})
+		}
+	}
 }
 
 // Balance asks for, returns and lends slots. It follows the dispatch of each command that concerns a processor.

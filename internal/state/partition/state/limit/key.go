@@ -76,13 +76,18 @@ func (l *Limit) Recount(k *Key, queue, from, to uint64) {
 	}
 }
 
+// NextTicket returns a number that is greater than those of all earlier keys and stand-ins.
+func (l *Limit) NextTicket() uint64 {
+	l.tickets++
+	return l.tickets
+}
+
 // UpdateOffers must follow each change of a key. A key without a ticket goes to the back.
 func (l *Limit) UpdateOffers(tx kv.Tx, k *Key) {
-	if cause, _ := k.Blocked(l.PerKey); cause != "" || k.Waiting == 0 {
+	if l.KeyBlocked(k) || k.Waiting == 0 {
 		k.Ticket = 0
 	} else if k.Ticket == 0 {
-		l.tickets++
-		k.Ticket = l.tickets
+		k.Ticket = l.NextTicket()
 	}
 	for i := range k.Lanes {
 		lane, offer := &k.Lanes[i], Entry{}

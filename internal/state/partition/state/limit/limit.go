@@ -48,6 +48,9 @@ type Declaration struct {
 	PerTag        string
 	Undeclared    bool // only other code than the current declares the limit
 	Dropped       bool // the limit was pruned; its record remains, so that steps can still name it
+
+	Home     messages.GroupID // the partition that counts the places, or 0 if this one does
+	Expected bool             // only another shard has received the declaration so far
 }
 
 // Limit is the state of one shared limit.
@@ -56,6 +59,7 @@ type Limit struct {
 	Number uint32
 	Declaration
 	Usage
+	Sharing
 	Queues []*Queue // none is empty
 
 	Sweeping  bool   // a timer is applying a new declaration to the keys
@@ -79,6 +83,9 @@ type Route struct {
 	Socket  uint32
 	Version string // the version whose slots the calls needed when they arrived
 	Class   Class
+
+	Shard  messages.GroupID // that of the calls if they are stand-ins, whose entries have positions in that shard
+	Remote uint64           // that shard's number of the queue
 }
 
 // Queue has the waiting calls of one route.
@@ -87,6 +94,7 @@ type Queue struct {
 	Number  uint64
 	Waiting uint64 // the sum of its lanes' Waiting
 	Offers  List   // ordered by the keys' tickets
+	Parked  bool   // its shard has declined a grant, and has not asked again
 }
 
 // Queue returns the queue with a number, which must exist.
@@ -98,9 +106,17 @@ func (l *Limit) Queue(number uint64) *Queue {
 	return l.Queues[i]
 }
 
-func (l *Limit) queueFor(route Route) *Queue {
+// QueueOf returns the queue of a route, or nil.
+func (l *Limit) QueueOf(route Route) *Queue {
 	if i := slices.IndexFunc(l.Queues, func(q *Queue) bool { return q.Route == route }); i >= 0 {
 		return l.Queues[i]
+	}
+	return nil
+}
+
+func (l *Limit) queueFor(route Route) *Queue {
+	if q := l.QueueOf(route); q != nil {
+		return q
 	}
 	l.queues++
 	q := &Queue{Route: route, Number: l.queues}
@@ -117,10 +133,14 @@ func (l *Limit) KeyOf(c *messages.Call) string {
 	return value
 }
 
-// Ready reports whether the limit allows one of its waiting calls to start.
+// Ready reports whether the limit allows one of its waiting calls to start. Away from home, it reports
+// whether the limit needs a slot.
 func (l *Limit) Ready() bool {
+	if l.IsAway() {
+		return l.AskedUntil != 0 || !l.Dropped && slices.ContainsFunc(l.Queues, l.NeedsSlot)
+	}
 	cause, _ := l.Blocked(l.Total)
-	return cause == "" && !l.Dropped && slices.ContainsFunc(l.Queues, func(q *Queue) bool { return q.Offers.Len > 0 })
+	return cause == "" && !l.Dropped && !l.Expected && slices.ContainsFunc(l.Queues, l.HasOffer)
 }
 
 // Offers returns the offers of a queue in order.
@@ -159,8 +179,11 @@ func (l *Limit) Save(tx kv.Tx) {
 		b = codec.Text(appendUints(b, uint64(q.Socket)), q.Version)
 		b = q.Offers.append(appendUints(b, uint64(q.Class), q.Number, q.Waiting))
 	}
-	if l.hasCosts() || l.Total.CostRate != "" || l.PerKey.CostRate != "" {
+	if l.hasCosts() || l.Total.CostRate != "" || l.PerKey.CostRate != "" || l.hasSharing() {
 		b = l.appendCosts(codec.Text(codec.Text(b, l.Total.CostRate), l.PerKey.CostRate))
+	}
+	if l.hasSharing() {
+		b = l.appendSharing(b)
 	}
 	tx.Set(l.ID.Append([]byte(limits)), b)
 }
@@ -170,14 +193,19 @@ func (l *Limit) Delete(tx kv.Tx) { tx.Delete(l.ID.Append([]byte(limits))) }
 
 func decode(id ID, value []byte) *Limit {
 	r := &codec.Reader{What: "record of a shared limit", Rest: value}
-	l := &Limit{ID: id, Number: uint32(r.Uint()), Declaration: Declaration{readRules(r), readRules(r), r.Text(), r.Flag(), r.Flag()},
-		Usage: readUsage(r), Sweeping: r.Flag(), SweepFrom: r.Text(), tickets: r.Uint(), queues: r.Uint()}
+	l := &Limit{ID: id, Number: uint32(r.Uint()),
+		Declaration: Declaration{Total: readRules(r), PerKey: readRules(r), PerTag: r.Text(), Undeclared: r.Flag(), Dropped: r.Flag()},
+		Usage:       readUsage(r), Sweeping: r.Flag(), SweepFrom: r.Text(), tickets: r.Uint(), queues: r.Uint()}
 	for range r.Uint() {
-		l.Queues = append(l.Queues, &Queue{Route{uint32(r.Uint()), r.Text(), Class(r.Uint())}, r.Uint(), r.Uint(), readList(r)})
+		route := Route{Socket: uint32(r.Uint()), Version: r.Text(), Class: Class(r.Uint())}
+		l.Queues = append(l.Queues, &Queue{Route: route, Number: r.Uint(), Waiting: r.Uint(), Offers: readList(r)})
 	}
 	if r.More() {
 		l.Total.CostRate, l.PerKey.CostRate = r.Text(), r.Text()
 		l.readCosts(r)
+	}
+	if r.More() {
+		l.readSharing(r)
 	}
 	return l
 }
@@ -191,7 +219,7 @@ func appendUints(b []byte, numbers ...uint64) []byte {
 
 // Count returns the number of store keys of all limits.
 func Count(view kv.View) (n uint64) {
-	for _, prefix := range [...]string{limits, keys, offers, calls} {
+	for _, prefix := range [...]string{limits, keys, offers, calls, waitingStandIns, placedStandIns} {
 		for range view.Scan([]byte(prefix), kv.PrefixEnd([]byte(prefix))) {
 			n++
 		}

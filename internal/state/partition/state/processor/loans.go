@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
@@ -113,6 +114,9 @@ func (c *Credits) Used() Amount {
 // ApplyLoans makes the credits follow a change of the loans.
 func (p *Processor) ApplyLoans() {
 	lent, borrowed, recalled := p.Loans.Totals()
+	if plant.On(plant.LenderKeepsSlot) {
+		lent = Amount{}
+	}
 	p.Credits.loaned, p.Credits.owes = borrowed.Minus(recalled).Minus(lent), !recalled.IsZero()
 }
 

@@ -105,6 +105,8 @@ const (
 
 	Loans Kind = 110 // a shard reviews the slots that it wants or has lent; target: the processor's ID
 
+	Places Kind = 117 // a shared limit reviews its grants between shards; target: the limit's ID
+
 	DropBlob       Kind = 56 // a blob has had no reference for long enough; target: its hash
 	DropChunkBlobs Kind = 57 // a chunk of a dropped value releases its blobs; target: the value's hash and the chunk's index
 	DropUpload     Kind = 58 // an upload expires; target: its ID
