@@ -11,7 +11,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from elasticcode import Actor, RemoteError, actor, bind_call, durable, event, readonly, task, testing  # noqa: E402
+from elasticcode import Actor, RemoteError, Socket, actor, bind_call, durable, event, readonly, task, testing  # noqa: E402
 
 POOL = ThreadPoolExecutor(2)
 credited, background, may_send = [], [], threading.Event()
@@ -40,6 +40,8 @@ WAYS = {
     "answer": lambda: wait([POOL.submit(waits.answer, "paid", 10, match=7)]),
     "bound": lambda: POOL.submit(bind_call(credit.enqueue), 10).result(),
     "to_thread": lambda: asyncio.to_thread(credit.enqueue, 10),
+    "schedule in a job": lambda: wait([POOL.submit(Socket(credit).schedules.set, "daily", interval="1d")]),
+    "schedule in a bound job": lambda: wait([POOL.submit(bind_call(Socket(credit).schedules.set), "daily", interval="1d")]),
     "no send": lambda: POOL.submit(int).result(),
     "background": lambda: background.append(POOL.submit(send_later)),
 }
@@ -77,6 +79,12 @@ class PoolJobs(unittest.TestCase):
             with self.subTest(way), self.assertRaisesRegex(RemoteError, "wrap the job with bind_call"):
                 Actor(Account, "ada").pay(way)
         self.assertEqual((Actor(Account, "ada").balance(), credited), (100, []))
+
+    def test_a_job_cannot_change_a_schedule_unnoticed(self):
+        for way in ("schedule in a job", "schedule in a bound job"):
+            with self.subTest(way), self.assertRaisesRegex(RemoteError, "a method cannot change schedules"):
+                Actor(Account, "ada").pay(way)
+        self.assertEqual((Actor(Account, "ada").balance(), list(Socket(credit).schedules)), (100, []))
 
     def test_a_bound_send_commits_with_the_method(self):
         for way in ("bound", "to_thread"):

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import Any, Callable
 
 from .. import _worker
-from .._durable import _scope
+from .._durable import _pool_jobs, _scope
 from .._transport import _client, _encoding
 from .._values import _time
 from ..errors import Refused
@@ -153,8 +153,10 @@ class Schedules:
         scope = _scope.current.get()
         if getattr(scope, "durable", False):
             raise Refused("a durable function cannot use schedules, because a replay would repeat the request; do it in a step or a child call")
-        if changes and scope is not None and _worker.is_strict():
-            raise Refused("a method cannot change schedules, because the change would stay if the method failed; submit a task that changes them, or set a reminder")
+        method = scope or _pool_jobs.running_method()
+        if changes and method is not None and _worker.is_strict():
+            method.refusal = Refused("a method cannot change schedules, because the change would stay if the method failed; submit a task that changes them, or set a reminder")
+            raise method.refusal
 
     def __repr__(self) -> str:
         return f"Socket({self._socket!r}).schedules"

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 
-ESCAPE = (
+_ESCAPE = (
     "a job of a thread pool cannot send a call or an answer for an actor's method, because a failure of the method would not undo it; "
     "wrap the job with bind_call, or send from the method itself"
 )
@@ -32,11 +32,17 @@ def follow(method: Any) -> None:
         method.follows_jobs = True
 
 
+def running_method() -> Any:
+    """In a job, returns the transaction of its method, unless that has ended."""
+    method = _worker.method_of_job.get()
+    return None if method is None or method.ended else method
+
+
 def check_send() -> None:
     """Raises in the job of a running method, and makes that method fail even if nothing reads the job's error."""
-    if (method := _worker.method_of_job.get()) is not None and not method.ended:
-        method.has_escaping_send = True
-        raise Rejected(ESCAPE)
+    if (method := running_method()) is not None:
+        method.refusal = Rejected(_ESCAPE)
+        raise method.refusal
 
 
 def _run_job(method: Any, job: Callable[..., Any], /, *args: Any, **named: Any) -> Any:

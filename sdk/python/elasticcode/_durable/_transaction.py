@@ -9,7 +9,6 @@ from .. import _worker
 from .._values._rejection import Rejected as Rejected
 from .._values._writer import reusable_encoder
 from ._activation import Activation as Activation
-from ._pool_jobs import ESCAPE
 from ._stored_names import stored_name
 from ._warnings import report_loss
 from ._writes import Writes
@@ -91,7 +90,8 @@ class Transaction:
     commits_answers = False  # otherwise a method sends its answers immediately
     is_ahead = False  # the method may have started from an uncommitted state
     postponed = False
-    follows_jobs = has_escaping_send = False  # see _pool_jobs
+    follows_jobs = False  # see _pool_jobs
+    refusal: Exception | None = None  # fails the method, because a job or a task that nothing awaits can hide the error
     activation: Activation | None = None  # once the actor is constructed
     map_handles: MapHandles | None = None  # if the actor has stored maps
     sends: Sends | None = None  # once a send was refused in an asyncio task
@@ -179,8 +179,8 @@ class Transaction:
         """Returns the changes of a plain method that has returned, or "" if there are none."""
         if self.sends is not None:
             self.sends.check()
-        if self.has_escaping_send:
-            raise Rejected(ESCAPE)
+        if self.refusal is not None:
+            raise self.refusal
         members = self.actor_changes(state)
         if readonly and (members or self.requests):
             what = "submitted a call" if self.requests else "set a reminder" if self.reminders else "changed the actor's state"
