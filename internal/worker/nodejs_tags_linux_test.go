@@ -1,6 +1,8 @@
 package worker
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +35,35 @@ exports.bound = () => bound()`)
 		expect[Begun](s)
 		if got := nodeSummary(expect[*Done](s)); !strings.HasPrefix(got, c[2]) {
 			t.Errorf("%s with %s: got %s, want %s", c[0], c[1], got, c[2])
+		}
+	}
+}
+
+// Nothing connects a rejection in the context of an ended call to the call that the callback works for.
+func TestNodeJSCallbackThatWouldLoseItsRunTagsDoesNotContinue(t *testing.T) {
+	env := nodeModule(t, `const { AsyncResource } = require("async_hooks"), flow = elasticcode.connect(), audit = flow.socket("a.audit")
+const SENDS = {
+  call: () => audit.enqueue(),
+  workflow: () => flow.enqueue(audit.step()),
+  answer: () => audit.answer("paid", 1, { match: 7 }),
+  refusal: () => audit.refuse("paid", "no", { match: 7 }),
+}
+let pooled
+exports.open = () => void (pooled = AsyncResource.bind((callback) => callback()))
+exports.order = (send) => pooled(() => (SENDS[send](), "sent"))`)
+	node := httptest.NewServer(http.NotFoundHandler())
+	defer node.Close()
+	env.Strict, env.Variables = true, map[string]string{"FLOW_API": node.URL}
+	s := startIn(t, launcher(t, Limits{}), env)
+	expect[Ready](s)
+	w := work("first", "open")
+	w.RunTags = &messages.RunTags{Pairs: []string{"tenant=a"}}
+	nodeAttempt(s, w)
+	for _, send := range []string{"call", "workflow", "answer", "refusal"} {
+		w = work(send, "order", strconv.Quote(send))
+		w.RunTags = &messages.RunTags{Pairs: []string{"tenant=b"}}
+		if got := nodeSummary(nodeAttempt(s, w)); !strings.HasPrefix(got, "EXCEPTION Refused: cannot tell which run tags") {
+			t.Errorf("a %s that is not awaited: got %s", send, got)
 		}
 	}
 }
