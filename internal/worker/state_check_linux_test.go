@@ -10,6 +10,7 @@ import (
 // Each class behaves well until its method has run more often than a worker samples at first.
 const nodeLateMistakes = `
 const STOCK = [], EMPTY = { items: [] }
+let lent
 const late = (actor) => ++actor.calls > 20
 
 exports.Twice = class Twice {
@@ -28,6 +29,11 @@ exports.Borrower = class Borrower {
   calls = 0
   items = []
   run() { if (late(this)) this.calls === 21 ? (this.items = STOCK) : STOCK.push(1) }
+}
+exports.Lender = class Lender {
+  calls = 0
+  items = []
+  run() { if (++this.calls > 20) this.calls === 21 ? (this.items = lent = []) : lent.push(1) } // it passes itself to no function
 }
 exports.Template = class Template {
   calls = 0
@@ -50,6 +56,7 @@ func TestNodeJSChecksTheStateOfANewCommitInEveryCall(t *testing.T) {
 		"Twice":    "occurs twice in the state",
 		"Accessor": "Accessor.n is not stored",
 		"Borrower": "was part of Borrower.items",
+		"Lender":   "was part of Lender.items",
 		"Template": "OK; 0", // the module's object is unchanged
 	} {
 		actor.state, actor.tag = nil, ""

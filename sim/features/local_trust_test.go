@@ -32,12 +32,19 @@ func callWithoutFiles(t *testing.T, address, method, token, body string) (status
 	return response.StatusCode, credential.Token
 }
 
-const callsByAnotherName = `
+const callsItsNode = `
+import http.client
 import os
 from elasticcode import connect
 
 def who():
     return connect(os.environ["FLOW_API"].replace("127.0.0.1", "localhost")).ask("Access/WhoAmI", {})["local"]
+
+def without_an_sdk(sends_token):
+    headers = {"Content-Type": "application/json", "Authorization": "Bearer " + os.environ["FLOW_TOKEN"] * sends_token}
+    node = http.client.HTTPConnection(os.environ["FLOW_API"].removeprefix("http://"))
+    node.request("POST", "/flow.v1.Objects/GetNetwork", "{}", headers)
+    return node.getresponse().status
 `
 
 func TestLocalTrustNeedsTheUsersFiles(t *testing.T) {
@@ -50,8 +57,10 @@ func TestLocalTrustNeedsTheUsersFiles(t *testing.T) {
 	s.check("XDG_CONFIG_HOME=~/other flowcli ls nodes", "Error: ...authentication required...\n...flowcli token...")
 	s.check("flowcli login && flowcli logout", "...already authenticated...\n...not logged in...")
 	s.check("rm ~/.config/elasticflow/credentials && flowcli whoami", "this user runs the node...")
-	s.check("git init -q && cat >names.py <<'END'"+callsByAnotherName+"END", "")
+	s.check("git init -q && cat >names.py <<'END'"+callsItsNode+"END", "")
 	s.check("git add . && git commit -qm Names && flowcli spawn -g . -m names && flowcli run names.who", "true")
+	s.check("flowcli run names.without_an_sdk true && flowcli run names.without_an_sdk false", "200\n401")
+	s.check(`python3 -c "import json, urllib.request as r; print(json.load(r.urlopen('http://`+s.api+`/readyz')))"`, "{'ready': True}")
 
 	for _, command := range []string{"cat ~/nodes.log", "flowcli ui"} {
 		output, _ := s.run(command)
@@ -98,6 +107,39 @@ func startAsking(t *testing.T, bin, address string) (pid int, ask func() string)
 		fmt.Fprintln(input)
 		lines.Scan()
 		return lines.Text()
+	}
+}
+
+// Each program prints whether a node has accepted its request, which needs a permission.
+const (
+	askingNodeProgram = `const { connect, NotFound } = require(process.argv[1])
+connect().socket("a.missing").enqueue().catch((error) => console.log(error instanceof NotFound || error))`
+	askingGoProgram = `package main
+
+import ("context"; "errors"; "fmt"; "github.com/elasticcode/flow/sdk/go/flow")
+
+func main() {
+	client, _ := flow.NewClient(flow.Config{})
+	_, err := flow.Socket[int, int]("a.missing").Enqueue(context.Background(), client, 1)
+	if errors.Is(err, flow.ErrNotFound) { fmt.Println(true) } else { fmt.Println(err) }
+}`
+)
+
+// wantOtherSDKsAccepted checks that the npm package and the Go SDK beside a directory of programs find the local secret.
+func wantOtherSDKsAccepted(t *testing.T, bin, address string) {
+	sdk, err := filepath.Abs(filepath.Join(bin, "../sdk"))
+	chaos.Succeeds(t, err)
+	dir := t.TempDir()
+	module := "module asks\n\ngo 1.24\n\nrequire github.com/elasticcode/flow/sdk/go v0.0.0\n\nreplace github.com/elasticcode/flow/sdk/go => " + sdk + "/go\n"
+	for name, text := range map[string]string{"go.mod": module, "main.go": askingGoProgram} {
+		chaos.Succeeds(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	for _, words := range [][]string{{"node", "-e", askingNodeProgram, sdk + "/typescript/elasticcode"}, {"go", "run", "."}} {
+		cmd := exec.CommandContext(t.Context(), words[0], words[1:]...)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "FLOW_API="+address, "GOPROXY=off")
+		if out, err := cmd.CombinedOutput(); err != nil || string(out) != "true\n" {
+			t.Errorf("%s: %v\n%s", words[0], err, out)
+		}
 	}
 }
 
@@ -170,6 +212,7 @@ func TestARollingUpgradeLocksOutNoRunningClient(t *testing.T) {
 	awaitLevel(messages.FeatureLevel)
 	want("at the next level", "True", restartedProgram, newProgram)
 	want("without a restart", "Denied", oldProgram)
+	wantOtherSDKsAccepted(t, released, used.Address())
 	cli(released, "ls", "nodes")
 	if out := cli(released, "ui"); !strings.Contains(out, "#code=") {
 		t.Errorf("the last release's flowcli prints no link: %s", out)

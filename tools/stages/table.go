@@ -24,7 +24,7 @@ const (
 		`APurgeCopiesFewValuesAtOnce|WhatIsWrittenIsRewrittenOnce|SegmentTornWhileSealing|DamagedFramingIsReportedAsLostState)$`
 
 	slowPython = `^test_(fidelity|reproduce|marker|value_comparison|crash_tests|stored_(maps|names|blobs|actors|values)|projects|edition3|default_edition|` +
-		`actor_patterns|indexes|code_changes|callable|processes|module_manifests|steps|webhooks|schedules|declared|settings|refused_sends)$`
+		`actor_patterns|indexes|code_changes|callable|processes|module_manifests|steps|webhooks|schedules|declared|settings|refused_sends|earlier_commits)$`
 	frameworkPython = `^test_(frameworks|anyio)$`
 )
 
@@ -148,8 +148,9 @@ var stages = []stage{
 		files: pythonFile,
 		each:  `echo celery_tests/test_redis.py`, script: `PATH+=:$ROOT/bin/env/programs/bin; ` + unittest(basicPython)},
 	{name: "frameworks", suite: check, about: "Django, FastAPI and examples/shop", after: []string{"binaries", "python-env", "programs-env"},
-		files:  pythonFile,
-		each:   matching(pythonModules, frameworkPython) + `; echo test_projects.EveryFeature.test_django test_reproduce.Frameworks.test_django`,
+		files: pythonFile,
+		each: matching(pythonModules, frameworkPython) + `; echo test_projects.EveryFeature.test_django test_reproduce.Frameworks.test_django ` +
+			`test_earlier_commits.EarlierCommits.test_a_django_database_in_the_checkout`,
 		script: `PATH+=:$ROOT/bin/env/programs/bin; export FLOW_TEST_FRAMEWORKS=1; ` + unittest(fullPython)},
 	{name: "agents", suite: check, about: "MCP and the adapters for AI agents", after: []string{"binaries", "python-env", "release-env"},
 		files: `sdk/python/tests/agent_tests`, usual: 3 * time.Minute,

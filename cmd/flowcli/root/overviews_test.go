@@ -2,6 +2,7 @@ package root
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,8 +20,13 @@ func (f *fake) ListFlows(context.Context, *connect.Request[messages.ListFlowsReq
 	return connect.NewResponse(&messages.ListFlowsResponse{Total: 3, Flows: []*messages.ConnectedFlow{{Name: "shop.bill", Sockets: 6, Waiting: 24, Stuck: true}}}), nil
 }
 
-func (f *fake) ListCommits(context.Context, *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error) {
-	return connect.NewResponse(&messages.ListCommitsResponse{Commits: []*messages.Commit{{Hash: "77ac01e", Subject: "Sum faster", Time: fakeReceived}}}), nil
+// ListCommits returns one commit, or a full list if the processor's branch is "long".
+func (f *fake) ListCommits(_ context.Context, r *connect.Request[messages.ListCommitsRequest]) (*connect.Response[messages.ListCommitsResponse], error) {
+	commits := []*messages.Commit{{Hash: "77ac01e", Subject: "Sum faster", Time: fakeReceived}}
+	if o, _ := f.find(messages.Kind_KIND_PROCESSOR, r.Msg.Processor); o.GetProcessor().GetBranch() == "long" {
+		commits = slices.Repeat(commits, 30)
+	}
+	return connect.NewResponse(&messages.ListCommitsResponse{Commits: commits}), nil
 }
 
 func (f *fake) PreviewSchedule(_ context.Context, r *connect.Request[messages.PreviewScheduleRequest]) (*connect.Response[messages.ScheduleInfo], error) {
@@ -28,6 +34,17 @@ func (f *fake) PreviewSchedule(_ context.Context, r *connect.Request[messages.Pr
 		return nil, messages.Errorf(messages.Invalid, "preview", "schedule", "it means nothing")
 	}
 	return connect.NewResponse(&messages.ScheduleInfo{Cron: r.Msg.Cron, Next: []int64{1_798_435_800_000_000}}), nil
+}
+
+func TestAFullListOfCommitsSaysThatItOmitsOlderOnes(t *testing.T) {
+	s := newShell(t, processorIn(1))
+	o, _ := s.fake.find(messages.Kind_KIND_PROCESSOR, "proc1")
+	for branch, isFull := range map[string]bool{"short": false, "long": true} {
+		o.GetProcessor().Branch = branch
+		if r := s.run("ls", "commits", "proc1"); r.code != 0 || strings.Contains(r.err, "showing the latest 30 commits") != isFull {
+			t.Errorf("with the branch %s: %+v", branch, r)
+		}
+	}
 }
 
 func TestOverviewsArePrinted(t *testing.T) {

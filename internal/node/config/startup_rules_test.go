@@ -86,6 +86,17 @@ func TestExternalNodesAndLibrariesFindTheirServers(t *testing.T) {
 	}
 }
 
+func TestOnlyTheDefaultGracePeriodWaitsForCeleryTasks(t *testing.T) {
+	for _, role := range []string{"", messages.RoleWorker} {
+		for grace, want := range map[time.Duration]bool{0: true, 5 * time.Second: false, workerGrace: false} {
+			filled, err := Config{Data: t.TempDir(), Role: role, Join: []string{"127.0.0.1:2"}, Insecure: true, Grace: grace}.WithDefaults()
+			if err != nil || filled.AwaitsCelery != want {
+				t.Errorf("role %q with --stop-grace %v: it waits: %t, want %t: %v", role, grace, filled.AwaitsCelery, want, err)
+			}
+		}
+	}
+}
+
 func TestDefaultsDependOnTheRole(t *testing.T) {
 	worker := func(c Config, join string) Config { c.Role, c.Join = messages.RoleWorker, []string{join}; return c }
 	for _, c := range []struct {

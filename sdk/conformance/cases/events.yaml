@@ -79,6 +79,14 @@ a wait that has lost a race:
     - resume
     - {result: 1}
 
+a loser and a newer wait that are awaited together keep their order:
+  do:
+    - {call: awaited_together}
+    - {advance: 2h}
+    - {answer: go, with: 1}
+    - {answer: go, with: 2}
+    - {result: [1, 2]}
+
 an answer that does not fit is skipped:
   do:
     - {call: double_amount}

@@ -62,7 +62,7 @@ func main() {
 		flow.HandleDurableMethod("go.Counter.add_approved", (*counter).addApproved),
 		method("Board.record", (*board).record), method("Board.top", (*board).top, flow.ReadOnly()), method("Board.clear", (*board).clear),
 		durable("approval", approval), durable("basket", basket), durable("fill", fill), durable("rounds", rounds),
-		durable("lost_race", lostRace), durable("double_amount", doubleAmount),
+		durable("lost_race", lostRace), durable("awaited_together", awaitedTogether), durable("double_amount", doubleAmount),
 		durable("reserve", reserve), durable("order", order), durable("remind_twice", remindTwice), durable("return_early", returnEarly),
 		durable("screen", release(text).screen), durable("patch_in_step", patchInStep),
 		durable("stubborn", stubborn), durable("overdue", overdue),
@@ -299,6 +299,14 @@ func lostRace(d *flow.Durable, _ none) (any, error) {
 		return nil, err
 	}
 	return proceed.Next(d).Wait(d)
+}
+
+func awaitedTogether(d *flow.Durable, _ none) ([]any, error) {
+	older := proceed.Next(d)
+	if i, err := d.First(older, d.After(time.Hour)); i != 1 {
+		return nil, err
+	}
+	return flow.Results(d, []flow.Future[any]{older, proceed.Next(d)})
 }
 
 func doubleAmount(d *flow.Durable, _ none) (int, error) {

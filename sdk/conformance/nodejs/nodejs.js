@@ -285,6 +285,13 @@ export async function lost_race() {
 }
 
 /** @durable */
+export async function awaited_together() {
+  const older = event("go");
+  await Promise.race([older, sleep("1h")]);
+  return Promise.all([older, event("go")]);
+}
+
+/** @durable */
 export async function double_amount() {
   return event(AMOUNT, { timeout: "1d", reply: (amount) => 2 * amount });
 }

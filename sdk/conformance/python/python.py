@@ -340,6 +340,13 @@ async def lost_race() -> Any:
 
 
 @durable
+async def awaited_together() -> Any:
+    older = asyncio.ensure_future(event("go"))
+    await asyncio.wait([older], timeout=3600)
+    return await asyncio.gather(older, event("go"))
+
+
+@durable
 async def double_amount() -> int:
     return await event(AMOUNT, timeout="1d", reply=lambda amount: 2 * amount)
 

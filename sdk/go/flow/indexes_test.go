@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/elasticcode/flow/sdk/go/flow"
 	"github.com/elasticcode/flow/sdk/go/flowtest"
@@ -67,4 +68,22 @@ func TestActorsAreFoundByTheirIndexes(t *testing.T) {
 		failures++
 	}
 	equal(t, failures, 1)
+}
+
+func TestAnIndexComparesTimesByValue(t *testing.T) {
+	t.Parallel()
+	type booking struct{ At time.Time }
+	const book = flow.Method[time.Time, none]("t.Booking.book")
+	n, ctx := flowtest.Start(t, flow.HandleMethod(book, func(b *booking, _ *flow.Tx, at time.Time) (none, error) { b.At = at; return none{}, nil }, flow.Unique("At"))), t.Context()
+	early := time.Date(2027, 2, 1, 1, 0, 0, 0, time.FixedZone("", 5*3600)) // its text sorts after the later one
+	must(book.Run(ctx, n.Client, "early", early))
+	must(book.Run(ctx, n.Client, "late", early.Add(time.Hour).UTC()))
+	is(t, errorOf(book.Run(ctx, n.Client, "same", early.UTC())), flow.ErrNotUnique, "At")
+	for want, lookup := range map[string]flow.Lookup{"early late ": {Field: "At"}, "early ": {Field: "At", Equals: early.UTC()}, "late ": {Field: "At", Start: early.Add(time.Minute)}} {
+		got := ""
+		for e, err := range flow.FindActors[booking](ctx, n.Client, "t.Booking", lookup) {
+			got += must(e, err).Key + " "
+		}
+		equal(t, got, want)
+	}
 }

@@ -18,6 +18,8 @@ sys.path.insert(0, str(ROOT / "sdk/python"))
 import private_home  # noqa: E402
 
 from elasticcode import testing  # noqa: E402
+from elasticcode._testing import _node  # noqa: E402
+from elasticcode._transport import _client  # noqa: E402
 
 private_home.enter()
 
@@ -120,3 +122,25 @@ class Deployment(unittest.TestCase):
             self.assertLess(time.monotonic(), deadline, "timed out")
             time.sleep(pause)
             pause = min(1.5 * pause, 0.5)
+
+
+class Upgradable(Deployment):
+    """Each test has its own node, which starts at the last release's feature level."""
+
+    def setUp(self):
+        super().setUp()
+        self.node, self.port, self.running = testing.Node(Path(tempfile.mkdtemp(dir=self.directory))), _node._free_ports(), contextlib.ExitStack()
+        self.addCleanup(self.running.close)
+        self._restart("--feature-level=15")
+
+    def upgrade(self):
+        self._restart()
+        self.until(lambda: subprocess.run([BIN / "flowcli", "--api", self.node.address, "upgrade", "finish", "--yes"], capture_output=True).returncode == 0)
+
+    def _restart(self, *flags):
+        self.running.close()
+        process = self.running.enter_context(self.node._process(self.node.directory, self.port, *flags))
+        self.node.address = _node._address(process, self.node.directory / "node.log")
+        network = self.running.enter_context(contextlib.closing(_client.Network(self.node.address, anonymous=True)))
+        self.running.callback(_client.use, _client.use(network))
+        _node._wait_for_features(network)

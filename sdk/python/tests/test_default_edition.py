@@ -1,6 +1,5 @@
 """Code that names no edition gets edition 3, and deployed code keeps the edition that it has."""
 
-import contextlib
 import importlib
 import os
 import shutil
@@ -11,7 +10,7 @@ import unittest
 from decimal import Decimal
 from pathlib import Path
 
-from deployment import BIN, Deployment
+from deployment import BIN, Deployment, Upgradable
 
 from elasticcode import Socket, testing
 from elasticcode._testing import _node
@@ -119,22 +118,7 @@ class NewCode(Shops):
         self.assertEqual(self.edition("named"), 3)
 
 
-class Upgrade(Shops):
-    def start(self, *flags):
-        """Starts this test's own node, or restarts it with other flags."""
-        self.running.close()
-        process = self.running.enter_context(self.node._process(self.node.directory, self.port, *flags))
-        self.node.address = _node._address(process, self.node.directory / "node.log")
-        network = self.running.enter_context(contextlib.closing(_client.Network(self.node.address, anonymous=True)))
-        self.running.callback(_client.use, _client.use(network))
-        _node._wait_for_features(network)
-
-    def setUp(self):
-        super().setUp()
-        self.node, self.port, self.running = testing.Node(Path(tempfile.mkdtemp(dir=self.directory))), _node._free_ports(), contextlib.ExitStack()
-        self.addCleanup(self.running.close)
-        self.start("--feature-level=15")
-
+class Upgrade(Shops, Upgradable):
     def test_earlier_commits_keep_their_edition_until_another_is_named(self):
         self.change("old")
         self.spawn("old")
@@ -144,8 +128,7 @@ class Upgrade(Shops):
         self.git("init", "-q", "--template=", "-b", "main")
         self.change("tabled", "")
         self.spawn("tabled")
-        self.start()
-        self.until(lambda: subprocess.run([BIN / "flowcli", "--api", self.node.address, "upgrade", "finish", "--yes"], capture_output=True).returncode == 0)
+        self.upgrade()
 
         with self.subTest("a table that names no edition"):
             self.spawn("tabled")

@@ -9,7 +9,7 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from deployment import Deployment  # noqa: E402
 
-from elasticcode import Actor, NotFound, Refused, RemoteError, Socket, testing  # noqa: E402
+from elasticcode import Actor, FlowError, NotFound, Refused, RemoteError, Socket, testing  # noqa: E402
 
 SHOP = """
 from decimal import Decimal
@@ -91,6 +91,20 @@ class OnANode(Deployment):
         meter.read.schedules.pause("m1")
         self.assertEqual(meter.read.schedules.backfill("m1", since=MONDAY, until=FRIDAY), 4)
         self.until(lambda: self.json("actor", "show", "past.Meter", "m1")["state"] == {"days": [2, 3, 4, 5]})
+
+    def test_a_backfill_after_a_change_of_the_times_needs_force(self):
+        self.deploy("forced")
+        schedules = Socket("forced.report").schedules
+        schedules.set("acme", interval=2, args=["acme"])
+        self.until(lambda: schedules.get("acme").calls >= 3)
+        last = schedules.pause("acme").last
+        schedules.set("acme", interval=1, args=["acme"])
+        first, middle = last - timedelta(seconds=4), last - timedelta(seconds=2)  # each period has a tick that only the new interval has
+        self.assertRaisesRegex(FlowError, "may already have run", schedules.backfill, "acme", since=first, until=middle)
+        self.assertGreater(schedules.backfill("acme", since=first, until=middle, force=True), 0)
+        backfill = "schedule", "backfill", "forced.report", "acme", "--since", middle.isoformat(), "--until", last.isoformat()
+        self.assertIn("--force", self.flowcli(*backfill, fails=True))
+        self.assertRegex(self.flowcli(*backfill, "--force"), "created [12] call")
 
     def test_lists_and_mistakes(self):
         self.deploy("many")

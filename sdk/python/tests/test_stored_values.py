@@ -19,10 +19,28 @@ class Account:
 @task
 def tidy(action: Action): return action.name
 """
+GO = """package main
+import ("context"; "strings"; "github.com/elasticcode/flow/sdk/go/flow")
+type Action int
+const (None Action = iota; FIRST; KEEP; ARCHIVE)
+var names = strings.Split("None; FIRST; KEEP; ARCHIVE", "; ")
+type Account struct {
+    Cents int `json:"balance"`
+    // EXTRA
+}
+func main() {
+    flow.Main(
+        flow.HandleMethod("bank.Account.pay", func(a *Account, _ *flow.Tx, n int) (flow.None, error) { a.Cents += n; return flow.None{}, nil }),
+        flow.HandleMethod("bank.Account.show", func(a *Account, _ *flow.Tx, _ flow.None) (int, error) { return a.Cents, nil }, flow.ReadOnly()),
+        flow.HandleTask("bank.tidy", func(_ context.Context, action Action) (string, error) { return names[action], nil }),
+    )
+}
+"""
 
 
 class AnyLanguage:
     file, code, table, extra, shifted = "", "", {}, ("", ""), ("", "")
+    moved_member = "DELETE as 2, which now means KEEP"  # an error names only the first one
 
     def deploy(self, code, *flags, fails=False):
         self.commit({self.file: code, "count.txt": str(self.count), **self.table})
@@ -65,7 +83,7 @@ class AnyLanguage:
         first = Socket("bank.tidy").submit(1)
         self.deploy(self.code.replace(*self.shifted))
         later = Socket("bank.tidy").submit(2)
-        self.assertRegex(self.deploy(self.code, fails=True), f"DELETE as 2, which now means KEEP.*{later.id}")
+        self.assertRegex(self.deploy(self.code, fails=True), f"{self.moved_member}.*{later.id}")
         self.flowcli("rollback", "bank")  # it ends the refused update
         self.flowcli("socket", "resume", "bank.tidy")
         self.assertEqual((first.get(), later.get()), ("FIRST", "DELETE"))
@@ -77,7 +95,7 @@ class AnyLanguage:
         self.flowcli("rollback", "bank")
         self.flowcli("socket", "resume", "bank.tidy")
         self.assertEqual((other.get(), Socket("bank.tidy")(2)), ("FIRST", "KEEP"))
-        self.await_stall(affected, "DELETE as 2, which now means KEEP")
+        self.await_stall(affected, self.moved_member)
         self.deploy(self.code.replace(*self.shifted), "--commit=")
         self.assertEqual(affected.get(), "DELETE")
 
@@ -97,6 +115,17 @@ class InAPythonModule(AnyLanguage, Deployment):
 
 class InAPythonApp(InAPythonModule):
     table = {"pyproject.toml": '[tool.elasticcode]\napp = "bank"\nedition = 3\n'}
+
+
+class InGo(AnyLanguage, Deployment):
+    file, code, extra, shifted = "main.go", GO, ("// EXTRA", "Note string"), ("FIRST;", "FIRST; DELETE;")
+    moved_member = "ARCHIVE as 4, but ARCHIVE is now 3"
+
+    def deploy(self, code, *flags, fails=False):
+        if not self.count:
+            self.commit({"go.mod": "module bank\n\ngo 1.24\n"})
+            self.flowcli("sdk", "go", ".")
+        return super().deploy(code, "--gitrepo=.", "--app=.", "--name=bank", *flags, fails=fails)
 
 
 if __name__ == "__main__":

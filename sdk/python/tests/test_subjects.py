@@ -7,6 +7,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
+from fake_node import WithFakeNode, status
+
 from elasticcode import Actor, NotFound, Refused, RemoteError, actor, durable, scoped_token, step, task, testing, this_call
 
 
@@ -51,6 +53,7 @@ class Subjects(unittest.TestCase):
             self.assertEqual(scoped_token(indirect.enqueue()), scoped_token(lobby, methods=["who"], subject="ada"))
             for text, options in {
                 "allow nothing": {},
+                "history needs watch": {"history": True},
                 "needs a subject": {"methods": ["who"]},
                 "list of names": {"methods": "who"},
                 "must be a string": {"subject": 7},
@@ -62,3 +65,11 @@ class Subjects(unittest.TestCase):
             self.assertRaises(NotFound, scoped_token, lobby, methods=["shout"], subject="ada")
             self.assertRaisesRegex(Refused, "an actor or a call", scoped_token, Room)
             self.assertRaisesRegex(RemoteError, "in a step", lobby.invite)
+
+
+class Requests(WithFakeNode):
+    def test_history_is_sent_only_if_it_is_set(self) -> None:
+        self.node.always["CreateScopedToken"] = status(200, '{"token": "flow_scoped_a"}')
+        for history in (False, True):
+            scoped_token(Actor(Room, "lobby"), watch=True, history=history)
+        self.assertEqual([body.get("history") for body in self.node.bodies("CreateScopedToken")], [None, True])  # a node of 0.7.0 refuses the field

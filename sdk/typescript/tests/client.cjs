@@ -529,3 +529,14 @@ test('the ID of a call that a method has submitted is refused with the alternati
   assert.throws(() => call.id, /id is not available .* give it a tag/);
   assert.equal(call.then, undefined); // enqueue() can resolve with it
 });
+
+test('history and force are sent only if they are set, because a node of 0.7.0 knows neither', async (t) => {
+  const node = await fakeNode(t, () => ({ token: 'flow_scoped_a', calls: 1 }));
+  const flow = sdk.connect(node.address);
+  for (const isSet of [undefined, false, true]) {
+    await sdk.scopedToken(flow.socket('chat.Room').get('lobby'), { watch: true, history: isSet });
+    await flow.socket('m.f').schedules.backfill('daily', { since: new Date(1000), force: isSet });
+  }
+  assert.deepEqual(node.requests.map(({ history, force }) => history ?? force), [undefined, undefined, undefined, undefined, true, true]);
+  assert.deepEqual([node.requests[4].history, node.requests[5].force], [true, true]);
+});

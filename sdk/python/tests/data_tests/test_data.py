@@ -12,6 +12,7 @@ import subprocess
 import sys
 import unittest
 import urllib.request
+import warnings
 from decimal import Decimal
 from pathlib import Path
 from unittest import mock
@@ -237,6 +238,13 @@ class Shared:
         ):
             self.assertRaisesRegex(Refused, cause, Socket("functions.echo"), blob(value))
         self.assertRaisesRegex(TypeError, "MaskedArray", blob, np.ma.array([1]))
+
+    def test_a_label_becomes_a_string_only_on_request_or_in_an_earlier_commit(self):
+        table = pd.DataFrame([[1, 2]], columns=["a", 0])
+        self.assertEqual(list(Socket("functions.echo")(blob(table.rename(columns=str))).columns), ["a", "0"])
+        with mock.patch("elasticcode._values._formats.is_strict", return_value=False), warnings.catch_warnings():
+            warnings.simplefilter("ignore")  # pyarrow reports the conversion
+            self.assertEqual(list(Socket("functions.echo")(blob(table)).columns), ["a", "0"])
 
 
 class Local(Shared, unittest.TestCase):

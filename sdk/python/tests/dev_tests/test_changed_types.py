@@ -40,3 +40,8 @@ class UnderDev(Development):
         self.assertEqual(Actor("bank.Account", "bob").show(), 0)
         self.edit("bank.py", "credit", "balance")
         self.assertEqual(call.get(), 100)
+
+    def test_a_flag_keeps_the_values_of_edition_1(self) -> None:
+        self.commit({"prices.py": "from decimal import Decimal\ndef kind(price: Decimal): return type(price).__name__\n"})
+        self.start("flowcli dev -m prices --edition 1").expect("Watching")
+        self.assertEqual(self.call("prices.kind", '"2.50"'), "str")
