@@ -135,6 +135,10 @@ class EarlierCommits(Upgradable):
         self.commit({**files, "count.txt": str(self.commits)})
         return self.run_flowcli("spawn", "-g", ".", "-n", "shop", *flags, fails=fails).stderr
 
+    def upgrade(self):
+        super().upgrade()
+        self.until(lambda: _client.current().ask("Objects/Get", {"kind": "KIND_PROCESSOR", "name": "shop"})["object"].get("status") == "running")
+
     def run_method(self, method, phase, is_corrected=False):
         name = f"{method} {phase}"
         Socket(f"shop.Cart.{method}").run(name, is_corrected)
