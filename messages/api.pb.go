@@ -4161,7 +4161,7 @@ type Mailbox struct {
 	Next string `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
 	// When that call was received, in Unix microseconds.
 	Since int64 `protobuf:"varint,5,opt,name=since,proto3" json:"since,omitempty"`
-	// Why that call is waiting: `key_limit`, `key_rate`, `key_paused`, `debounce`, `shared_limit`,
+	// Why that call is waiting: `key_limit`, `key_rate`, `key_paused`, `debounce`, `batch`, `shared_limit`,
 	// `moving` (its actor has not arrived in this shard), or `turn` (other calls are ahead of it).
 	Cause string `protobuf:"bytes,6,opt,name=cause,proto3" json:"cause,omitempty"`
 	// When the wait will end, in Unix microseconds, if known.
@@ -10177,7 +10177,10 @@ type CallInfo struct {
 	// The tags that the call's code has set. They are also in `tags`.
 	SetTags []string `protobuf:"bytes,721,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`
 	// The size of `output` in bytes if it is too large to be included. Otherwise 0.
-	OutputSize    uint64 `protobuf:"varint,955,opt,name=output_size,json=outputSize,proto3" json:"output_size,omitempty"`
+	OutputSize uint64 `protobuf:"varint,955,opt,name=output_size,json=outputSize,proto3" json:"output_size,omitempty"`
+	// For a member of a batch, the ID of the batch that ran its last attempt. That call has the log.
+	// Its `parents` are its members.
+	Batch         string `protobuf:"bytes,1124,opt,name=batch,proto3" json:"batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10707,6 +10710,13 @@ func (x *CallInfo) GetOutputSize() uint64 {
 		return x.OutputSize
 	}
 	return 0
+}
+
+func (x *CallInfo) GetBatch() string {
+	if x != nil {
+		return x.Batch
+	}
+	return ""
 }
 
 type ListDeadRequest struct {
@@ -15946,7 +15956,7 @@ type Explanation struct {
 	// `building`, `paused`, `stopped`, `blocked`, `no_worker`, `no_cpu`, `no_slot`, `host_gone`,
 	// `ordered`, `turn`, `running`, `leased`, `starting`, `no_leader`, `awaiting`, `delayed`,
 	// `socket_paused`, `follower`, `key_limit`, `key_rate`, `key_paused`, `debounce`, `suspended`, `stalled`,
-	// `disk_full`, `no_resource`, `quota`, `version`, `expected`, `moving` or `deadlock`.
+	// `disk_full`, `no_resource`, `quota`, `version`, `expected`, `moving`, `batch` or `deadlock`.
 	Cause string `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
 	// A human-readable explanation.
 	Text string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
@@ -24216,7 +24226,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vRetriedCall\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aretried\x18\x02 \x01(\bR\aretried\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xa6\x10\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xc3\x10\n" +
 	"\bCallInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -24303,7 +24313,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTags\x12\x1a\n" +
 	"\bset_tags\x18\xd1\x05 \x03(\tR\asetTags\x12&\n" +
 	"\voutput_size\x18\xbb\a \x01(\x04B\x04\xa8\xb5\x18\x10R\n" +
-	"outputSizeB\t\n" +
+	"outputSize\x12\x1b\n" +
+	"\x05batch\x18\xe4\b \x01(\tB\x04\xa8\xb5\x18\x10R\x05batchB\t\n" +
 	"\a_resultB\t\n" +
 	"\a_outputB\a\n" +
 	"\x05_cost\"\x86\x01\n" +

@@ -260,6 +260,9 @@ func appendComplete(b []byte, m *Complete) []byte {
 	}
 	b = wire.Flag(b, 900, m.Restart)
 	b = wire.OptionalNumber(b, 930, m.Cost)
+	for _, e := range m.Members {
+		b = appendIn(b, 1124, e, appendMemberOutcome)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -269,6 +272,11 @@ func validComplete(m *Complete) bool {
 	}
 	for _, e := range m.Routed {
 		if !validNamedValue(e) {
+			return false
+		}
+	}
+	for _, e := range m.Members {
+		if !validMemberOutcome(e) {
 			return false
 		}
 	}
@@ -785,6 +793,31 @@ func validProgress(m *Progress) bool {
 	return wire.Valid(m.GetMessage(), m.GetData())
 }
 
+func appendMemberOutcome(b []byte, m *MemberOutcome) []byte {
+	if m.Outcome != 0 {
+		b = wire.Number(b, 1, m.Outcome)
+	}
+	if len(m.Result) > 0 {
+		b = wire.Element(b, 2, m.Result)
+	}
+	if m.Failure != nil {
+		b = appendIn(b, 3, m.Failure, appendFailure)
+	}
+	if m.Snooze != nil {
+		b = appendIn(b, 4, m.Snooze, appendSnooze)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validMemberOutcome(m *MemberOutcome) bool {
+	if m == nil {
+		return true
+	}
+	return (m.Failure == nil || validFailure(m.Failure)) &&
+		(m.Snooze == nil || validSnooze(m.Snooze)) &&
+		wire.Valid()
+}
+
 func appendCompleteBatch(b []byte, m *CompleteBatch) []byte {
 	for _, e := range m.Completes {
 		b = appendIn(b, 1, e, appendComplete)
@@ -1167,6 +1200,18 @@ func appendCall(b []byte, m *Call) []byte {
 		b = wire.Element(b, 961, m.PlugsOf)
 	}
 	b = wire.Flag(b, 962, m.PausedByParent)
+	if len(m.Batch) > 0 {
+		b = wire.Element(b, 1124, m.Batch)
+	}
+	if m.BatchSeq != 0 {
+		b = wire.Number(b, 1125, m.BatchSeq)
+	}
+	if m.BatchLimit != 0 {
+		b = wire.Number(b, 1126, m.BatchLimit)
+	}
+	if m.LeasedBatch != nil {
+		b = appendIn(b, 1127, m.LeasedBatch, appendLeasedBatch)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1196,6 +1241,7 @@ func validCall(m *Call) bool {
 		(m.RunTags == nil || validRunTags(m.RunTags)) &&
 		wire.Valid(m.SetTags...) &&
 		(m.Charge == nil || validCharge(m.Charge)) &&
+		(m.LeasedBatch == nil || validLeasedBatch(m.LeasedBatch)) &&
 		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput(), m.GetMisfit(), m.GetMisfitTag(), m.GetPlugsOf())
 }
 
@@ -1386,6 +1432,110 @@ func validCharge(m *Charge) bool {
 		return true
 	}
 	return wire.Valid()
+}
+
+func appendLeasedBatch(b []byte, m *LeasedBatch) []byte {
+	if len(m.Members) > 0 {
+		b = wire.Element(b, 1, m.Members)
+	}
+	if m.Open != 0 {
+		b = wire.Number(b, 2, m.Open)
+	}
+	if m.Code != nil {
+		b = appendIn(b, 3, m.Code, appendCode)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validLeasedBatch(m *LeasedBatch) bool {
+	if m == nil {
+		return true
+	}
+	return (m.Code == nil || validCode(m.Code)) &&
+		wire.Valid()
+}
+
+func appendCode(b []byte, m *Code) []byte {
+	if len(m.Gitrepo) > 0 {
+		b = wire.Element(b, 1, m.Gitrepo)
+	}
+	if len(m.Commit) > 0 {
+		b = wire.Element(b, 2, m.Commit)
+	}
+	if len(m.Module) > 0 {
+		b = wire.Element(b, 3, m.Module)
+	}
+	if len(m.Modulepath) > 0 {
+		b = wire.Element(b, 4, m.Modulepath)
+	}
+	if len(m.Requirements) > 0 {
+		b = wire.Element(b, 5, m.Requirements)
+	}
+	if len(m.Python) > 0 {
+		b = wire.Element(b, 6, m.Python)
+	}
+	if m.Restarted != 0 {
+		b = wire.Number(b, 7, m.Restarted)
+	}
+	for _, e := range m.Overrides {
+		b = appendIn(b, 20, e, appendOverride)
+	}
+	if len(m.Build) > 0 {
+		b = wire.Element(b, 21, m.Build)
+	}
+	if m.CommitLevel != 0 {
+		b = wire.Number(b, 22, m.CommitLevel)
+	}
+	if len(m.App) > 0 {
+		b = wire.Element(b, 30, m.App)
+	}
+	if len(m.AppOptions) > 0 {
+		b = wire.Each(b, 31, m.AppOptions)
+	}
+	if m.Edition != 0 {
+		b = wire.Number(b, 36, m.Edition)
+	}
+	if len(m.Upload) > 0 {
+		b = wire.Element(b, 130, m.Upload)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validCode(m *Code) bool {
+	if m == nil {
+		return true
+	}
+	for _, e := range m.Overrides {
+		if !validOverride(e) {
+			return false
+		}
+	}
+	return wire.Valid(m.AppOptions...) &&
+		wire.Valid(m.GetGitrepo(), m.GetCommit(), m.GetModule(), m.GetModulepath(), m.GetRequirements(), m.GetPython(), m.GetBuild(), m.GetApp(), m.GetUpload())
+}
+
+func appendOverride(b []byte, m *Override) []byte {
+	if len(m.Function) > 0 {
+		b = wire.Element(b, 1, m.Function)
+	}
+	if len(m.Code) > 0 {
+		b = wire.Element(b, 2, m.Code)
+	}
+	b = wire.Flag(b, 3, m.Mixin)
+	if m.Version != 0 {
+		b = wire.Number(b, 4, m.Version)
+	}
+	if m.ExactDivisionSince != 0 {
+		b = wire.Number(b, 29, m.ExactDivisionSince)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validOverride(m *Override) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.GetFunction(), m.GetCode())
 }
 
 func appendRerun(b []byte, m *Rerun) []byte {
@@ -1653,6 +1803,9 @@ func appendCallInfo(b []byte, m *CallInfo) []byte {
 	if m.OutputSize != 0 {
 		b = wire.Number(b, 955, m.OutputSize)
 	}
+	if len(m.Batch) > 0 {
+		b = wire.Element(b, 1124, m.Batch)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1680,7 +1833,7 @@ func validCallInfo(m *CallInfo) bool {
 		(m.LastError == nil || validFailure(m.LastError)) &&
 		wire.Valid(m.RunTags...) &&
 		wire.Valid(m.SetTags...) &&
-		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput())
+		wire.Valid(m.GetId(), m.GetName(), m.GetSocket(), m.GetState(), m.GetOwner(), m.GetTracking(), m.GetParent(), m.GetTaskparent(), m.GetFlowparent(), m.GetResult(), m.GetWaiting(), m.GetLog(), m.GetCommit(), m.GetNode(), m.GetOutput(), m.GetPlug(), m.GetJoined(), m.GetRoutingKey(), m.GetPath(), m.GetWorkflow(), m.GetAgain(), m.GetTraceId(), m.GetHeld(), m.GetMailboxKey(), m.GetLeader(), m.GetStalled(), m.GetCause(), m.GetStepName(), m.GetAsked(), m.GetArtifacts(), m.GetRepairedAs(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput(), m.GetBatch())
 }
 
 func appendPosition(b []byte, m *Position) []byte {
@@ -2080,6 +2233,18 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 		b = wire.Element(b, 961, m.PlugsOf)
 	}
 	b = wire.Flag(b, 962, m.PausedByParent)
+	if len(m.Batch) > 0 {
+		b = wire.Element(b, 1124, m.Batch)
+	}
+	if m.BatchSeq != 0 {
+		b = wire.Number(b, 1125, m.BatchSeq)
+	}
+	if m.BatchLimit != 0 {
+		b = wire.Number(b, 1126, m.BatchLimit)
+	}
+	if m.LeasedBatch != nil {
+		b = appendIn(b, 1127, m.LeasedBatch, appendLeasedBatch)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -2283,6 +2448,10 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 		case 930<<3 | number:
 			v := int64(r.varint())
 			m.Cost = &v
+		case 1124<<3 | text:
+			v := new(MemberOutcome)
+			r.byProtobuf(v)
+			m.Members = append(m.Members, v)
 		default:
 			r.bad = true
 		}
@@ -2693,6 +2862,17 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.PlugsOf = r.string()
 		case 962<<3 | number:
 			m.PausedByParent = r.varint() != 0
+		case 1124<<3 | text:
+			m.Batch = r.bytes()
+		case 1125<<3 | number:
+			m.BatchSeq = uint64(r.varint())
+		case 1126<<3 | number:
+			m.BatchLimit = uint32(r.varint())
+		case 1127<<3 | text:
+			r.bad = r.bad || m.LeasedBatch != nil // protobuf would merge them
+			v := new(LeasedBatch)
+			r.byProtobuf(v)
+			m.LeasedBatch = v
 		default:
 			r.bad = true
 		}
@@ -3041,6 +3221,8 @@ func (r *reader) readCallInfo(m *CallInfo, parts *callInfoParts) {
 			m.Cost = &v
 		case 955<<3 | number:
 			m.OutputSize = uint64(r.varint())
+		case 1124<<3 | text:
+			m.Batch = r.string()
 		default:
 			r.bad = true
 		}

@@ -1382,6 +1382,11 @@ type Call struct {
 	After        string  `protobuf:"bytes,291,opt,name=after,proto3" json:"after,omitempty"`                                    // while the call runs ahead: the attempt that it follows, as CALL/ATTEMPT
 	LimitAttempt uint32  `protobuf:"varint,743,opt,name=limit_attempt,json=limitAttempt,proto3" json:"limit_attempt,omitempty"` // the last attempt that had a place in the limit
 	RunAhead     bool    `protobuf:"varint,290,opt,name=run_ahead,json=runAhead,proto3" json:"run_ahead,omitempty"`             // the actor's next method could start before the last attempt was committed
+	// Set for the calls of a function with the setting batch, from Level080 on.
+	Batch       []byte       `protobuf:"bytes,1124,opt,name=batch,proto3" json:"batch,omitempty"`                                // of a member: the batch of its last attempt
+	BatchSeq    uint64       `protobuf:"varint,1125,opt,name=batch_seq,json=batchSeq,proto3" json:"batch_seq,omitempty"`         // that batch's position while it has its lease; otherwise 0
+	BatchLimit  uint32       `protobuf:"varint,1126,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"`   // of a retry or redrive: the size of the largest batch that it may join
+	LeasedBatch *LeasedBatch `protobuf:"bytes,1127,opt,name=leased_batch,json=leasedBatch,proto3" json:"leased_batch,omitempty"` // of a batch while it has its lease; its parents are its members
 	// Set by what an attempt commits or reports.
 	Appended     bool      `protobuf:"varint,92,opt,name=appended,proto3" json:"appended,omitempty"`                              // the call has a checkpoint or items
 	LeftHome     bool      `protobuf:"varint,292,opt,name=left_home,json=leftHome,proto3" json:"left_home,omitempty"`             // the home of the call's actor has released the call
@@ -1950,6 +1955,34 @@ func (x *Call) GetRunAhead() bool {
 	return false
 }
 
+func (x *Call) GetBatch() []byte {
+	if x != nil {
+		return x.Batch
+	}
+	return nil
+}
+
+func (x *Call) GetBatchSeq() uint64 {
+	if x != nil {
+		return x.BatchSeq
+	}
+	return 0
+}
+
+func (x *Call) GetBatchLimit() uint32 {
+	if x != nil {
+		return x.BatchLimit
+	}
+	return 0
+}
+
+func (x *Call) GetLeasedBatch() *LeasedBatch {
+	if x != nil {
+		return x.LeasedBatch
+	}
+	return nil
+}
+
 func (x *Call) GetAppended() bool {
 	if x != nil {
 		return x.Appended
@@ -2265,6 +2298,67 @@ func (x *Call) GetMaxRetries() int32 {
 	return 0
 }
 
+// LeasedBatch is what a batch needs until its lease ends.
+type LeasedBatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Members       []byte                 `protobuf:"bytes,1,opt,name=members,proto3" json:"members,omitempty"` // 8 bytes for the position of each member, in the order of the arguments
+	Open          uint32                 `protobuf:"varint,2,opt,name=open,proto3" json:"open,omitempty"`      // the members that have not been cancelled
+	Code          *Code                  `protobuf:"bytes,3,opt,name=code,proto3" json:"code,omitempty"`       // the code that the members are pinned to; unset: the serving code
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeasedBatch) Reset() {
+	*x = LeasedBatch{}
+	mi := &file_messages_commands_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeasedBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeasedBatch) ProtoMessage() {}
+
+func (x *LeasedBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeasedBatch.ProtoReflect.Descriptor instead.
+func (*LeasedBatch) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *LeasedBatch) GetMembers() []byte {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+func (x *LeasedBatch) GetOpen() uint32 {
+	if x != nil {
+		return x.Open
+	}
+	return 0
+}
+
+func (x *LeasedBatch) GetCode() *Code {
+	if x != nil {
+		return x.Code
+	}
+	return nil
+}
+
 // Charge is what an attempt has cost its shared limit.
 type Charge struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2280,7 +2374,7 @@ type Charge struct {
 
 func (x *Charge) Reset() {
 	*x = Charge{}
-	mi := &file_messages_commands_proto_msgTypes[5]
+	mi := &file_messages_commands_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2292,7 +2386,7 @@ func (x *Charge) String() string {
 func (*Charge) ProtoMessage() {}
 
 func (x *Charge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[5]
+	mi := &file_messages_commands_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2305,7 +2399,7 @@ func (x *Charge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Charge.ProtoReflect.Descriptor instead.
 func (*Charge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{5}
+	return file_messages_commands_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Charge) GetCost() int64 {
@@ -2363,7 +2457,7 @@ type RunTags struct {
 
 func (x *RunTags) Reset() {
 	*x = RunTags{}
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2469,7 @@ func (x *RunTags) String() string {
 func (*RunTags) ProtoMessage() {}
 
 func (x *RunTags) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[6]
+	mi := &file_messages_commands_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2482,7 @@ func (x *RunTags) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunTags.ProtoReflect.Descriptor instead.
 func (*RunTags) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{6}
+	return file_messages_commands_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RunTags) GetPairs() []string {
@@ -2435,7 +2529,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2447,7 +2541,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[7]
+	mi := &file_messages_commands_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2460,7 +2554,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{7}
+	return file_messages_commands_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Step) GetWorkflow() uint64 {
@@ -2612,7 +2706,7 @@ type Closure struct {
 
 func (x *Closure) Reset() {
 	*x = Closure{}
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2624,7 +2718,7 @@ func (x *Closure) String() string {
 func (*Closure) ProtoMessage() {}
 
 func (x *Closure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[8]
+	mi := &file_messages_commands_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2637,7 +2731,7 @@ func (x *Closure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Closure.ProtoReflect.Descriptor instead.
 func (*Closure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{8}
+	return file_messages_commands_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Closure) GetName() string {
@@ -2700,7 +2794,7 @@ type InheritedCode struct {
 
 func (x *InheritedCode) Reset() {
 	*x = InheritedCode{}
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2806,7 @@ func (x *InheritedCode) String() string {
 func (*InheritedCode) ProtoMessage() {}
 
 func (x *InheritedCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[9]
+	mi := &file_messages_commands_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2819,7 @@ func (x *InheritedCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InheritedCode.ProtoReflect.Descriptor instead.
 func (*InheritedCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{9}
+	return file_messages_commands_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *InheritedCode) GetProcessor() string {
@@ -2756,7 +2850,7 @@ type Loop struct {
 
 func (x *Loop) Reset() {
 	*x = Loop{}
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2768,7 +2862,7 @@ func (x *Loop) String() string {
 func (*Loop) ProtoMessage() {}
 
 func (x *Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[10]
+	mi := &file_messages_commands_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2781,7 +2875,7 @@ func (x *Loop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Loop.ProtoReflect.Descriptor instead.
 func (*Loop) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{10}
+	return file_messages_commands_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Loop) GetCall() []byte {
@@ -2844,7 +2938,7 @@ type StepPolicy struct {
 
 func (x *StepPolicy) Reset() {
 	*x = StepPolicy{}
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +2950,7 @@ func (x *StepPolicy) String() string {
 func (*StepPolicy) ProtoMessage() {}
 
 func (x *StepPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[11]
+	mi := &file_messages_commands_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2963,7 @@ func (x *StepPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepPolicy.ProtoReflect.Descriptor instead.
 func (*StepPolicy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{11}
+	return file_messages_commands_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *StepPolicy) GetRetries() uint32 {
@@ -2956,7 +3050,7 @@ type Awaited struct {
 
 func (x *Awaited) Reset() {
 	*x = Awaited{}
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2968,7 +3062,7 @@ func (x *Awaited) String() string {
 func (*Awaited) ProtoMessage() {}
 
 func (x *Awaited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[12]
+	mi := &file_messages_commands_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2981,7 +3075,7 @@ func (x *Awaited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Awaited.ProtoReflect.Descriptor instead.
 func (*Awaited) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{12}
+	return file_messages_commands_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Awaited) GetEvent() string {
@@ -3141,7 +3235,7 @@ type Arrival struct {
 
 func (x *Arrival) Reset() {
 	*x = Arrival{}
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3153,7 +3247,7 @@ func (x *Arrival) String() string {
 func (*Arrival) ProtoMessage() {}
 
 func (x *Arrival) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[13]
+	mi := &file_messages_commands_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3166,7 +3260,7 @@ func (x *Arrival) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrival.ProtoReflect.Descriptor instead.
 func (*Arrival) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{13}
+	return file_messages_commands_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Arrival) GetId() []byte {
@@ -3410,7 +3504,7 @@ type Enqueue struct {
 
 func (x *Enqueue) Reset() {
 	*x = Enqueue{}
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3422,7 +3516,7 @@ func (x *Enqueue) String() string {
 func (*Enqueue) ProtoMessage() {}
 
 func (x *Enqueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[14]
+	mi := &file_messages_commands_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3435,7 +3529,7 @@ func (x *Enqueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueue.ProtoReflect.Descriptor instead.
 func (*Enqueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{14}
+	return file_messages_commands_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Enqueue) GetId() []byte {
@@ -3613,7 +3707,7 @@ type Arrive struct {
 
 func (x *Arrive) Reset() {
 	*x = Arrive{}
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3625,7 +3719,7 @@ func (x *Arrive) String() string {
 func (*Arrive) ProtoMessage() {}
 
 func (x *Arrive) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[15]
+	mi := &file_messages_commands_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3638,7 +3732,7 @@ func (x *Arrive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Arrive.ProtoReflect.Descriptor instead.
 func (*Arrive) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{15}
+	return file_messages_commands_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Arrive) GetId() []byte {
@@ -3791,7 +3885,7 @@ type Placeholder struct {
 
 func (x *Placeholder) Reset() {
 	*x = Placeholder{}
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +3897,7 @@ func (x *Placeholder) String() string {
 func (*Placeholder) ProtoMessage() {}
 
 func (x *Placeholder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[16]
+	mi := &file_messages_commands_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +3910,7 @@ func (x *Placeholder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Placeholder.ProtoReflect.Descriptor instead.
 func (*Placeholder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{16}
+	return file_messages_commands_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Placeholder) GetCall() []byte {
@@ -3883,7 +3977,7 @@ type SendPlaceholder struct {
 
 func (x *SendPlaceholder) Reset() {
 	*x = SendPlaceholder{}
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3895,7 +3989,7 @@ func (x *SendPlaceholder) String() string {
 func (*SendPlaceholder) ProtoMessage() {}
 
 func (x *SendPlaceholder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[17]
+	mi := &file_messages_commands_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3908,7 +4002,7 @@ func (x *SendPlaceholder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendPlaceholder.ProtoReflect.Descriptor instead.
 func (*SendPlaceholder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{17}
+	return file_messages_commands_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SendPlaceholder) GetSocket() string {
@@ -3967,7 +4061,7 @@ type ConfigureQueue struct {
 
 func (x *ConfigureQueue) Reset() {
 	*x = ConfigureQueue{}
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3979,7 +4073,7 @@ func (x *ConfigureQueue) String() string {
 func (*ConfigureQueue) ProtoMessage() {}
 
 func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[18]
+	mi := &file_messages_commands_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3992,7 +4086,7 @@ func (x *ConfigureQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureQueue.ProtoReflect.Descriptor instead.
 func (*ConfigureQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{18}
+	return file_messages_commands_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ConfigureQueue) GetQueue() string {
@@ -4036,7 +4130,7 @@ type Binding struct {
 
 func (x *Binding) Reset() {
 	*x = Binding{}
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4048,7 +4142,7 @@ func (x *Binding) String() string {
 func (*Binding) ProtoMessage() {}
 
 func (x *Binding) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[19]
+	mi := &file_messages_commands_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4061,7 +4155,7 @@ func (x *Binding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Binding.ProtoReflect.Descriptor instead.
 func (*Binding) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{19}
+	return file_messages_commands_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Binding) GetSocket() string {
@@ -4104,7 +4198,7 @@ type Bind struct {
 
 func (x *Bind) Reset() {
 	*x = Bind{}
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4116,7 +4210,7 @@ func (x *Bind) String() string {
 func (*Bind) ProtoMessage() {}
 
 func (x *Bind) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[20]
+	mi := &file_messages_commands_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4129,7 +4223,7 @@ func (x *Bind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bind.ProtoReflect.Descriptor instead.
 func (*Bind) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{20}
+	return file_messages_commands_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Bind) GetQueue() string {
@@ -4164,7 +4258,7 @@ type RemoveQueue struct {
 
 func (x *RemoveQueue) Reset() {
 	*x = RemoveQueue{}
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4176,7 +4270,7 @@ func (x *RemoveQueue) String() string {
 func (*RemoveQueue) ProtoMessage() {}
 
 func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[21]
+	mi := &file_messages_commands_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4189,7 +4283,7 @@ func (x *RemoveQueue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveQueue.ProtoReflect.Descriptor instead.
 func (*RemoveQueue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{21}
+	return file_messages_commands_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RemoveQueue) GetQueue() string {
@@ -4219,7 +4313,7 @@ type Publish struct {
 
 func (x *Publish) Reset() {
 	*x = Publish{}
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4231,7 +4325,7 @@ func (x *Publish) String() string {
 func (*Publish) ProtoMessage() {}
 
 func (x *Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[22]
+	mi := &file_messages_commands_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4244,7 +4338,7 @@ func (x *Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Publish.ProtoReflect.Descriptor instead.
 func (*Publish) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{22}
+	return file_messages_commands_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Publish) GetId() []byte {
@@ -4321,7 +4415,7 @@ type FanOut struct {
 
 func (x *FanOut) Reset() {
 	*x = FanOut{}
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4333,7 +4427,7 @@ func (x *FanOut) String() string {
 func (*FanOut) ProtoMessage() {}
 
 func (x *FanOut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[23]
+	mi := &file_messages_commands_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4346,7 +4440,7 @@ func (x *FanOut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FanOut.ProtoReflect.Descriptor instead.
 func (*FanOut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{23}
+	return file_messages_commands_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *FanOut) GetPublish() *Publish {
@@ -4375,7 +4469,7 @@ type Copy struct {
 
 func (x *Copy) Reset() {
 	*x = Copy{}
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4387,7 +4481,7 @@ func (x *Copy) String() string {
 func (*Copy) ProtoMessage() {}
 
 func (x *Copy) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[24]
+	mi := &file_messages_commands_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4400,7 +4494,7 @@ func (x *Copy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copy.ProtoReflect.Descriptor instead.
 func (*Copy) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{24}
+	return file_messages_commands_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Copy) GetId() []byte {
@@ -4439,7 +4533,7 @@ type RedriveDead struct {
 
 func (x *RedriveDead) Reset() {
 	*x = RedriveDead{}
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4451,7 +4545,7 @@ func (x *RedriveDead) String() string {
 func (*RedriveDead) ProtoMessage() {}
 
 func (x *RedriveDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[25]
+	mi := &file_messages_commands_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4464,7 +4558,7 @@ func (x *RedriveDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDead.ProtoReflect.Descriptor instead.
 func (*RedriveDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{25}
+	return file_messages_commands_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RedriveDead) GetIds() [][]byte {
@@ -4500,7 +4594,7 @@ type DropDead struct {
 
 func (x *DropDead) Reset() {
 	*x = DropDead{}
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4512,7 +4606,7 @@ func (x *DropDead) String() string {
 func (*DropDead) ProtoMessage() {}
 
 func (x *DropDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[26]
+	mi := &file_messages_commands_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4525,7 +4619,7 @@ func (x *DropDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDead.ProtoReflect.Descriptor instead.
 func (*DropDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{26}
+	return file_messages_commands_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DropDead) GetIds() [][]byte {
@@ -4554,7 +4648,7 @@ type EditDead struct {
 
 func (x *EditDead) Reset() {
 	*x = EditDead{}
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4566,7 +4660,7 @@ func (x *EditDead) String() string {
 func (*EditDead) ProtoMessage() {}
 
 func (x *EditDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[27]
+	mi := &file_messages_commands_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4579,7 +4673,7 @@ func (x *EditDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDead.ProtoReflect.Descriptor instead.
 func (*EditDead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{27}
+	return file_messages_commands_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *EditDead) GetId() []byte {
@@ -4636,7 +4730,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4648,7 +4742,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[28]
+	mi := &file_messages_commands_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4661,7 +4755,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{28}
+	return file_messages_commands_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Part) GetKind() PartKind {
@@ -4838,7 +4932,7 @@ type Evaluation struct {
 
 func (x *Evaluation) Reset() {
 	*x = Evaluation{}
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4850,7 +4944,7 @@ func (x *Evaluation) String() string {
 func (*Evaluation) ProtoMessage() {}
 
 func (x *Evaluation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[29]
+	mi := &file_messages_commands_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4863,7 +4957,7 @@ func (x *Evaluation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evaluation.ProtoReflect.Descriptor instead.
 func (*Evaluation) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{29}
+	return file_messages_commands_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Evaluation) GetHidden() bool {
@@ -4906,7 +5000,7 @@ type Variable struct {
 
 func (x *Variable) Reset() {
 	*x = Variable{}
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4918,7 +5012,7 @@ func (x *Variable) String() string {
 func (*Variable) ProtoMessage() {}
 
 func (x *Variable) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[30]
+	mi := &file_messages_commands_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4931,7 +5025,7 @@ func (x *Variable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Variable.ProtoReflect.Descriptor instead.
 func (*Variable) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{30}
+	return file_messages_commands_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Variable) GetName() string {
@@ -4974,7 +5068,7 @@ type StartWorkflow struct {
 
 func (x *StartWorkflow) Reset() {
 	*x = StartWorkflow{}
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4986,7 +5080,7 @@ func (x *StartWorkflow) String() string {
 func (*StartWorkflow) ProtoMessage() {}
 
 func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[31]
+	mi := &file_messages_commands_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4999,7 +5093,7 @@ func (x *StartWorkflow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartWorkflow.ProtoReflect.Descriptor instead.
 func (*StartWorkflow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{31}
+	return file_messages_commands_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StartWorkflow) GetCall() *Enqueue {
@@ -5086,7 +5180,7 @@ type Rerun struct {
 
 func (x *Rerun) Reset() {
 	*x = Rerun{}
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5098,7 +5192,7 @@ func (x *Rerun) String() string {
 func (*Rerun) ProtoMessage() {}
 
 func (x *Rerun) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[32]
+	mi := &file_messages_commands_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5111,7 +5205,7 @@ func (x *Rerun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rerun.ProtoReflect.Descriptor instead.
 func (*Rerun) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{32}
+	return file_messages_commands_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Rerun) GetOf() []byte {
@@ -5160,7 +5254,7 @@ type Place struct {
 
 func (x *Place) Reset() {
 	*x = Place{}
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5172,7 +5266,7 @@ func (x *Place) String() string {
 func (*Place) ProtoMessage() {}
 
 func (x *Place) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[33]
+	mi := &file_messages_commands_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5185,7 +5279,7 @@ func (x *Place) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Place.ProtoReflect.Descriptor instead.
 func (*Place) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{33}
+	return file_messages_commands_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Place) GetPart() uint32 {
@@ -5216,7 +5310,7 @@ type Steer struct {
 
 func (x *Steer) Reset() {
 	*x = Steer{}
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5228,7 +5322,7 @@ func (x *Steer) String() string {
 func (*Steer) ProtoMessage() {}
 
 func (x *Steer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[34]
+	mi := &file_messages_commands_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5241,7 +5335,7 @@ func (x *Steer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Steer.ProtoReflect.Descriptor instead.
 func (*Steer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{34}
+	return file_messages_commands_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Steer) GetWorkflow() []byte {
@@ -5303,7 +5397,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5315,7 +5409,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[35]
+	mi := &file_messages_commands_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5328,7 +5422,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{35}
+	return file_messages_commands_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Answer) GetWorkflow() []byte {
@@ -5442,7 +5536,7 @@ type Ask struct {
 
 func (x *Ask) Reset() {
 	*x = Ask{}
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5454,7 +5548,7 @@ func (x *Ask) String() string {
 func (*Ask) ProtoMessage() {}
 
 func (x *Ask) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[36]
+	mi := &file_messages_commands_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5467,7 +5561,7 @@ func (x *Ask) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ask.ProtoReflect.Descriptor instead.
 func (*Ask) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{36}
+	return file_messages_commands_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Ask) GetAnswer() *Answer {
@@ -5505,7 +5599,7 @@ type AnswerSocket struct {
 
 func (x *AnswerSocket) Reset() {
 	*x = AnswerSocket{}
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5517,7 +5611,7 @@ func (x *AnswerSocket) String() string {
 func (*AnswerSocket) ProtoMessage() {}
 
 func (x *AnswerSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[37]
+	mi := &file_messages_commands_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5530,7 +5624,7 @@ func (x *AnswerSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerSocket.ProtoReflect.Descriptor instead.
 func (*AnswerSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{37}
+	return file_messages_commands_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AnswerSocket) GetSocket() string {
@@ -5579,7 +5673,7 @@ type CopyAnswer struct {
 
 func (x *CopyAnswer) Reset() {
 	*x = CopyAnswer{}
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5591,7 +5685,7 @@ func (x *CopyAnswer) String() string {
 func (*CopyAnswer) ProtoMessage() {}
 
 func (x *CopyAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[38]
+	mi := &file_messages_commands_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5604,7 +5698,7 @@ func (x *CopyAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyAnswer.ProtoReflect.Descriptor instead.
 func (*CopyAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{38}
+	return file_messages_commands_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *CopyAnswer) GetSocket() string {
@@ -5682,7 +5776,7 @@ type ProbeAnswers struct {
 
 func (x *ProbeAnswers) Reset() {
 	*x = ProbeAnswers{}
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5694,7 +5788,7 @@ func (x *ProbeAnswers) String() string {
 func (*ProbeAnswers) ProtoMessage() {}
 
 func (x *ProbeAnswers) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[39]
+	mi := &file_messages_commands_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5707,7 +5801,7 @@ func (x *ProbeAnswers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeAnswers.ProtoReflect.Descriptor instead.
 func (*ProbeAnswers) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{39}
+	return file_messages_commands_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ProbeAnswers) GetSocket() string {
@@ -5779,7 +5873,7 @@ type AnswerReceived struct {
 
 func (x *AnswerReceived) Reset() {
 	*x = AnswerReceived{}
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5791,7 +5885,7 @@ func (x *AnswerReceived) String() string {
 func (*AnswerReceived) ProtoMessage() {}
 
 func (x *AnswerReceived) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[40]
+	mi := &file_messages_commands_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5804,7 +5898,7 @@ func (x *AnswerReceived) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerReceived.ProtoReflect.Descriptor instead.
 func (*AnswerReceived) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{40}
+	return file_messages_commands_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *AnswerReceived) GetSocket() string {
@@ -5840,7 +5934,7 @@ type BackfillShard struct {
 
 func (x *BackfillShard) Reset() {
 	*x = BackfillShard{}
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5852,7 +5946,7 @@ func (x *BackfillShard) String() string {
 func (*BackfillShard) ProtoMessage() {}
 
 func (x *BackfillShard) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[41]
+	mi := &file_messages_commands_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5865,7 +5959,7 @@ func (x *BackfillShard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillShard.ProtoReflect.Descriptor instead.
 func (*BackfillShard) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{41}
+	return file_messages_commands_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BackfillShard) GetSocket() string {
@@ -5898,7 +5992,7 @@ type LendSlots struct {
 
 func (x *LendSlots) Reset() {
 	*x = LendSlots{}
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5910,7 +6004,7 @@ func (x *LendSlots) String() string {
 func (*LendSlots) ProtoMessage() {}
 
 func (x *LendSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[42]
+	mi := &file_messages_commands_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5923,7 +6017,7 @@ func (x *LendSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LendSlots.ProtoReflect.Descriptor instead.
 func (*LendSlots) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{42}
+	return file_messages_commands_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LendSlots) GetProcessor() string {
@@ -5986,7 +6080,7 @@ type CopySources struct {
 
 func (x *CopySources) Reset() {
 	*x = CopySources{}
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5998,7 +6092,7 @@ func (x *CopySources) String() string {
 func (*CopySources) ProtoMessage() {}
 
 func (x *CopySources) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[43]
+	mi := &file_messages_commands_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6011,7 +6105,7 @@ func (x *CopySources) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopySources.ProtoReflect.Descriptor instead.
 func (*CopySources) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{43}
+	return file_messages_commands_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CopySources) GetProcessor() string {
@@ -6039,7 +6133,7 @@ type Undelivered struct {
 
 func (x *Undelivered) Reset() {
 	*x = Undelivered{}
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6051,7 +6145,7 @@ func (x *Undelivered) String() string {
 func (*Undelivered) ProtoMessage() {}
 
 func (x *Undelivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[44]
+	mi := &file_messages_commands_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6064,7 +6158,7 @@ func (x *Undelivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undelivered.ProtoReflect.Descriptor instead.
 func (*Undelivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{44}
+	return file_messages_commands_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Undelivered) GetCall() []byte {
@@ -6096,7 +6190,7 @@ type BeginStep struct {
 
 func (x *BeginStep) Reset() {
 	*x = BeginStep{}
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6108,7 +6202,7 @@ func (x *BeginStep) String() string {
 func (*BeginStep) ProtoMessage() {}
 
 func (x *BeginStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[45]
+	mi := &file_messages_commands_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6121,7 +6215,7 @@ func (x *BeginStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStep.ProtoReflect.Descriptor instead.
 func (*BeginStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{45}
+	return file_messages_commands_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BeginStep) GetCall() *Enqueue {
@@ -6187,7 +6281,7 @@ type EndedStep struct {
 
 func (x *EndedStep) Reset() {
 	*x = EndedStep{}
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6199,7 +6293,7 @@ func (x *EndedStep) String() string {
 func (*EndedStep) ProtoMessage() {}
 
 func (x *EndedStep) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[46]
+	mi := &file_messages_commands_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6212,7 +6306,7 @@ func (x *EndedStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndedStep.ProtoReflect.Descriptor instead.
 func (*EndedStep) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{46}
+	return file_messages_commands_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *EndedStep) GetStep() *Step {
@@ -6311,7 +6405,7 @@ type ChildMetrics struct {
 
 func (x *ChildMetrics) Reset() {
 	*x = ChildMetrics{}
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6323,7 +6417,7 @@ func (x *ChildMetrics) String() string {
 func (*ChildMetrics) ProtoMessage() {}
 
 func (x *ChildMetrics) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[47]
+	mi := &file_messages_commands_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6336,7 +6430,7 @@ func (x *ChildMetrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildMetrics.ProtoReflect.Descriptor instead.
 func (*ChildMetrics) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{47}
+	return file_messages_commands_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ChildMetrics) GetName() string {
@@ -6373,7 +6467,7 @@ type DiscardedAnswer struct {
 
 func (x *DiscardedAnswer) Reset() {
 	*x = DiscardedAnswer{}
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6385,7 +6479,7 @@ func (x *DiscardedAnswer) String() string {
 func (*DiscardedAnswer) ProtoMessage() {}
 
 func (x *DiscardedAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[48]
+	mi := &file_messages_commands_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6398,7 +6492,7 @@ func (x *DiscardedAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardedAnswer.ProtoReflect.Descriptor instead.
 func (*DiscardedAnswer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{48}
+	return file_messages_commands_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DiscardedAnswer) GetInput() uint32 {
@@ -6433,7 +6527,7 @@ type Throttle struct {
 
 func (x *Throttle) Reset() {
 	*x = Throttle{}
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6445,7 +6539,7 @@ func (x *Throttle) String() string {
 func (*Throttle) ProtoMessage() {}
 
 func (x *Throttle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[49]
+	mi := &file_messages_commands_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6458,7 +6552,7 @@ func (x *Throttle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Throttle.ProtoReflect.Descriptor instead.
 func (*Throttle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{49}
+	return file_messages_commands_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Throttle) GetTarget() string {
@@ -6513,7 +6607,7 @@ type PutChunk struct {
 
 func (x *PutChunk) Reset() {
 	*x = PutChunk{}
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6525,7 +6619,7 @@ func (x *PutChunk) String() string {
 func (*PutChunk) ProtoMessage() {}
 
 func (x *PutChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[50]
+	mi := &file_messages_commands_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6538,7 +6632,7 @@ func (x *PutChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutChunk.ProtoReflect.Descriptor instead.
 func (*PutChunk) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{50}
+	return file_messages_commands_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PutChunk) GetHash() []byte {
@@ -6614,7 +6708,7 @@ type EnqueueBatch struct {
 
 func (x *EnqueueBatch) Reset() {
 	*x = EnqueueBatch{}
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6626,7 +6720,7 @@ func (x *EnqueueBatch) String() string {
 func (*EnqueueBatch) ProtoMessage() {}
 
 func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[51]
+	mi := &file_messages_commands_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6639,7 +6733,7 @@ func (x *EnqueueBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueBatch.ProtoReflect.Descriptor instead.
 func (*EnqueueBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{51}
+	return file_messages_commands_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *EnqueueBatch) GetFirst() []byte {
@@ -6759,7 +6853,7 @@ type EnqueueLane struct {
 
 func (x *EnqueueLane) Reset() {
 	*x = EnqueueLane{}
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6771,7 +6865,7 @@ func (x *EnqueueLane) String() string {
 func (*EnqueueLane) ProtoMessage() {}
 
 func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[52]
+	mi := &file_messages_commands_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6784,7 +6878,7 @@ func (x *EnqueueLane) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueLane.ProtoReflect.Descriptor instead.
 func (*EnqueueLane) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{52}
+	return file_messages_commands_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *EnqueueLane) GetItems() []*Parcel {
@@ -6818,7 +6912,7 @@ type Grant struct {
 
 func (x *Grant) Reset() {
 	*x = Grant{}
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6830,7 +6924,7 @@ func (x *Grant) String() string {
 func (*Grant) ProtoMessage() {}
 
 func (x *Grant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[53]
+	mi := &file_messages_commands_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6843,7 +6937,7 @@ func (x *Grant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Grant.ProtoReflect.Descriptor instead.
 func (*Grant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{53}
+	return file_messages_commands_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Grant) GetSession() string {
@@ -6949,7 +7043,7 @@ type Revoke struct {
 
 func (x *Revoke) Reset() {
 	*x = Revoke{}
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6961,7 +7055,7 @@ func (x *Revoke) String() string {
 func (*Revoke) ProtoMessage() {}
 
 func (x *Revoke) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[54]
+	mi := &file_messages_commands_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6974,7 +7068,7 @@ func (x *Revoke) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Revoke.ProtoReflect.Descriptor instead.
 func (*Revoke) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{54}
+	return file_messages_commands_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Revoke) GetSession() string {
@@ -7009,7 +7103,7 @@ type EndSession struct {
 
 func (x *EndSession) Reset() {
 	*x = EndSession{}
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7021,7 +7115,7 @@ func (x *EndSession) String() string {
 func (*EndSession) ProtoMessage() {}
 
 func (x *EndSession) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[55]
+	mi := &file_messages_commands_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7034,7 +7128,7 @@ func (x *EndSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndSession.ProtoReflect.Descriptor instead.
 func (*EndSession) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{55}
+	return file_messages_commands_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *EndSession) GetSession() string {
@@ -7064,7 +7158,7 @@ type ExpireSlots struct {
 
 func (x *ExpireSlots) Reset() {
 	*x = ExpireSlots{}
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7076,7 +7170,7 @@ func (x *ExpireSlots) String() string {
 func (*ExpireSlots) ProtoMessage() {}
 
 func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[56]
+	mi := &file_messages_commands_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7089,7 +7183,7 @@ func (x *ExpireSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireSlots.ProtoReflect.Descriptor instead.
 func (*ExpireSlots) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{56}
+	return file_messages_commands_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExpireSlots) GetSession() string {
@@ -7125,7 +7219,7 @@ type ExpiredSlot struct {
 
 func (x *ExpiredSlot) Reset() {
 	*x = ExpiredSlot{}
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7137,7 +7231,7 @@ func (x *ExpiredSlot) String() string {
 func (*ExpiredSlot) ProtoMessage() {}
 
 func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[57]
+	mi := &file_messages_commands_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7150,7 +7244,7 @@ func (x *ExpiredSlot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpiredSlot.ProtoReflect.Descriptor instead.
 func (*ExpiredSlot) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{57}
+	return file_messages_commands_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ExpiredSlot) GetSlot() string {
@@ -7185,7 +7279,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7197,7 +7291,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[58]
+	mi := &file_messages_commands_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7210,7 +7304,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{58}
+	return file_messages_commands_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ForgetNode) GetNode() string {
@@ -7256,13 +7350,14 @@ type Complete struct {
 	SetTags       []string               `protobuf:"bytes,720,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`             // KEY=VALUE sets a tag, and KEY removes it; from LevelRunTags on
 	Restart       bool                   `protobuf:"varint,900,opt,name=restart,proto3" json:"restart,omitempty"`                           // with RELEASED: keep the lease unless a rate limit or a pause applies; from Level070 on
 	Cost          *int64                 `protobuf:"varint,930,opt,name=cost,proto3,oneof" json:"cost,omitempty"`                           // the real cost, which replaces the estimate; from Level070 on
+	Members       []*MemberOutcome       `protobuf:"bytes,1124,rep,name=members,proto3" json:"members,omitempty"`                           // of a batch with OK, in place of a result; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7274,7 +7369,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[59]
+	mi := &file_messages_commands_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7287,7 +7382,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{59}
+	return file_messages_commands_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Complete) GetSession() string {
@@ -7472,6 +7567,82 @@ func (x *Complete) GetCost() int64 {
 	return 0
 }
 
+func (x *Complete) GetMembers() []*MemberOutcome {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+// MemberOutcome is what a function has returned for one member of a batch. The fields are as in Complete.
+type MemberOutcome struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Outcome       Outcome                `protobuf:"varint,1,opt,name=outcome,proto3,enum=flow.v1.Outcome" json:"outcome,omitempty"` // OK, EXCEPTION or BAD_RESULT
+	Result        []byte                 `protobuf:"bytes,2,opt,name=result,proto3" json:"result,omitempty"`
+	Failure       *Failure               `protobuf:"bytes,3,opt,name=failure,proto3" json:"failure,omitempty"`
+	Snooze        *Snooze                `protobuf:"bytes,4,opt,name=snooze,proto3" json:"snooze,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MemberOutcome) Reset() {
+	*x = MemberOutcome{}
+	mi := &file_messages_commands_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MemberOutcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MemberOutcome) ProtoMessage() {}
+
+func (x *MemberOutcome) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MemberOutcome.ProtoReflect.Descriptor instead.
+func (*MemberOutcome) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *MemberOutcome) GetOutcome() Outcome {
+	if x != nil {
+		return x.Outcome
+	}
+	return Outcome_OUTCOME_UNSPECIFIED
+}
+
+func (x *MemberOutcome) GetResult() []byte {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *MemberOutcome) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+func (x *MemberOutcome) GetSnooze() *Snooze {
+	if x != nil {
+		return x.Snooze
+	}
+	return nil
+}
+
 // Snooze asks for another attempt that uses no retry.
 type Snooze struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7483,7 +7654,7 @@ type Snooze struct {
 
 func (x *Snooze) Reset() {
 	*x = Snooze{}
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7495,7 +7666,7 @@ func (x *Snooze) String() string {
 func (*Snooze) ProtoMessage() {}
 
 func (x *Snooze) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[60]
+	mi := &file_messages_commands_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7508,7 +7679,7 @@ func (x *Snooze) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Snooze.ProtoReflect.Descriptor instead.
 func (*Snooze) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{60}
+	return file_messages_commands_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Snooze) GetAfter() int64 {
@@ -7536,7 +7707,7 @@ type CompleteBatch struct {
 
 func (x *CompleteBatch) Reset() {
 	*x = CompleteBatch{}
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7548,7 +7719,7 @@ func (x *CompleteBatch) String() string {
 func (*CompleteBatch) ProtoMessage() {}
 
 func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[61]
+	mi := &file_messages_commands_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7561,7 +7732,7 @@ func (x *CompleteBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompleteBatch.ProtoReflect.Descriptor instead.
 func (*CompleteBatch) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{61}
+	return file_messages_commands_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CompleteBatch) GetCompletes() []*Complete {
@@ -7583,7 +7754,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7595,7 +7766,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[62]
+	mi := &file_messages_commands_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7608,7 +7779,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{62}
+	return file_messages_commands_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Cancel) GetCall() []byte {
@@ -7644,7 +7815,7 @@ type BlockParent struct {
 
 func (x *BlockParent) Reset() {
 	*x = BlockParent{}
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7656,7 +7827,7 @@ func (x *BlockParent) String() string {
 func (*BlockParent) ProtoMessage() {}
 
 func (x *BlockParent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[63]
+	mi := &file_messages_commands_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7669,7 +7840,7 @@ func (x *BlockParent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockParent.ProtoReflect.Descriptor instead.
 func (*BlockParent) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{63}
+	return file_messages_commands_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BlockParent) GetCall() []byte {
@@ -7696,7 +7867,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7708,7 +7879,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[64]
+	mi := &file_messages_commands_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7721,7 +7892,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{64}
+	return file_messages_commands_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Tick) GetWall() int64 {
@@ -7745,7 +7916,7 @@ type ClockGap struct {
 
 func (x *ClockGap) Reset() {
 	*x = ClockGap{}
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7757,7 +7928,7 @@ func (x *ClockGap) String() string {
 func (*ClockGap) ProtoMessage() {}
 
 func (x *ClockGap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[65]
+	mi := &file_messages_commands_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7770,7 +7941,7 @@ func (x *ClockGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockGap.ProtoReflect.Descriptor instead.
 func (*ClockGap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{65}
+	return file_messages_commands_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ClockGap) GetSince() int64 {
@@ -7805,7 +7976,7 @@ type SetDiskHold struct {
 
 func (x *SetDiskHold) Reset() {
 	*x = SetDiskHold{}
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7817,7 +7988,7 @@ func (x *SetDiskHold) String() string {
 func (*SetDiskHold) ProtoMessage() {}
 
 func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[66]
+	mi := &file_messages_commands_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7830,7 +8001,7 @@ func (x *SetDiskHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDiskHold.ProtoReflect.Descriptor instead.
 func (*SetDiskHold) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{66}
+	return file_messages_commands_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SetDiskHold) GetOn() bool {
@@ -7882,7 +8053,7 @@ type ConfigureProcessor struct {
 
 func (x *ConfigureProcessor) Reset() {
 	*x = ConfigureProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7894,7 +8065,7 @@ func (x *ConfigureProcessor) String() string {
 func (*ConfigureProcessor) ProtoMessage() {}
 
 func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[67]
+	mi := &file_messages_commands_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7907,7 +8078,7 @@ func (x *ConfigureProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureProcessor.ProtoReflect.Descriptor instead.
 func (*ConfigureProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{67}
+	return file_messages_commands_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ConfigureProcessor) GetProcessor() string {
@@ -8124,7 +8295,7 @@ type MissingMethod struct {
 
 func (x *MissingMethod) Reset() {
 	*x = MissingMethod{}
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8136,7 +8307,7 @@ func (x *MissingMethod) String() string {
 func (*MissingMethod) ProtoMessage() {}
 
 func (x *MissingMethod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[68]
+	mi := &file_messages_commands_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8149,7 +8320,7 @@ func (x *MissingMethod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingMethod.ProtoReflect.Descriptor instead.
 func (*MissingMethod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{68}
+	return file_messages_commands_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *MissingMethod) GetFunction() string {
@@ -8182,7 +8353,7 @@ type QueueRouting struct {
 
 func (x *QueueRouting) Reset() {
 	*x = QueueRouting{}
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8194,7 +8365,7 @@ func (x *QueueRouting) String() string {
 func (*QueueRouting) ProtoMessage() {}
 
 func (x *QueueRouting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[69]
+	mi := &file_messages_commands_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8207,7 +8378,7 @@ func (x *QueueRouting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRouting.ProtoReflect.Descriptor instead.
 func (*QueueRouting) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{69}
+	return file_messages_commands_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *QueueRouting) GetPrefix() string {
@@ -8266,7 +8437,7 @@ type QueueRoute struct {
 
 func (x *QueueRoute) Reset() {
 	*x = QueueRoute{}
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8278,7 +8449,7 @@ func (x *QueueRoute) String() string {
 func (*QueueRoute) ProtoMessage() {}
 
 func (x *QueueRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[70]
+	mi := &file_messages_commands_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8291,7 +8462,7 @@ func (x *QueueRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueRoute.ProtoReflect.Descriptor instead.
 func (*QueueRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{70}
+	return file_messages_commands_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *QueueRoute) GetName() string {
@@ -8342,7 +8513,7 @@ type CanaryRoute struct {
 
 func (x *CanaryRoute) Reset() {
 	*x = CanaryRoute{}
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8354,7 +8525,7 @@ func (x *CanaryRoute) String() string {
 func (*CanaryRoute) ProtoMessage() {}
 
 func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[71]
+	mi := &file_messages_commands_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8367,7 +8538,7 @@ func (x *CanaryRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryRoute.ProtoReflect.Descriptor instead.
 func (*CanaryRoute) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{71}
+	return file_messages_commands_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CanaryRoute) GetId() uint64 {
@@ -8411,7 +8582,7 @@ type RetainCode struct {
 
 func (x *RetainCode) Reset() {
 	*x = RetainCode{}
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8423,7 +8594,7 @@ func (x *RetainCode) String() string {
 func (*RetainCode) ProtoMessage() {}
 
 func (x *RetainCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[72]
+	mi := &file_messages_commands_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8436,7 +8607,7 @@ func (x *RetainCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetainCode.ProtoReflect.Descriptor instead.
 func (*RetainCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{72}
+	return file_messages_commands_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RetainCode) GetProcessor() string {
@@ -8476,7 +8647,7 @@ type StoreCode struct {
 
 func (x *StoreCode) Reset() {
 	*x = StoreCode{}
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8488,7 +8659,7 @@ func (x *StoreCode) String() string {
 func (*StoreCode) ProtoMessage() {}
 
 func (x *StoreCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[73]
+	mi := &file_messages_commands_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8501,7 +8672,7 @@ func (x *StoreCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCode.ProtoReflect.Descriptor instead.
 func (*StoreCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{73}
+	return file_messages_commands_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *StoreCode) GetProcessor() string {
@@ -8557,7 +8728,7 @@ type PruneCode struct {
 
 func (x *PruneCode) Reset() {
 	*x = PruneCode{}
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8569,7 +8740,7 @@ func (x *PruneCode) String() string {
 func (*PruneCode) ProtoMessage() {}
 
 func (x *PruneCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[74]
+	mi := &file_messages_commands_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8582,7 +8753,7 @@ func (x *PruneCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneCode.ProtoReflect.Descriptor instead.
 func (*PruneCode) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{74}
+	return file_messages_commands_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *PruneCode) GetProcessor() string {
@@ -8649,7 +8820,7 @@ type ConfigureSocket struct {
 
 func (x *ConfigureSocket) Reset() {
 	*x = ConfigureSocket{}
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8661,7 +8832,7 @@ func (x *ConfigureSocket) String() string {
 func (*ConfigureSocket) ProtoMessage() {}
 
 func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[75]
+	mi := &file_messages_commands_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8674,7 +8845,7 @@ func (x *ConfigureSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureSocket.ProtoReflect.Descriptor instead.
 func (*ConfigureSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{75}
+	return file_messages_commands_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ConfigureSocket) GetSocket() string {
@@ -8970,7 +9141,7 @@ type Route struct {
 	Partitions []uint32               `protobuf:"varint,1,rep,packed,name=partitions,proto3" json:"partitions,omitempty"` // the processor's shards, starting with its home
 	Widths     []uint32               `protobuf:"varint,2,rep,packed,name=widths,proto3" json:"widths,omitempty"`         // how many of them have been owners, oldest first; the last number is current
 	// The remaining fields exist from Level080 on. A socket has them once its mailbox keys have left home.
-	Key           *KeyRules `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                            // what selects a call's owner: only per, position, default_key, and cache as 1 or 0
+	Key           *KeyRules `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`                            // what selects a call's owner: only per, position, default_key, parameter, and cache and batch as 1 or 0
 	KeySince      uint32    `protobuf:"varint,4,opt,name=key_since,json=keySince,proto3" json:"key_since,omitempty"` // the number of widths under which something else selected it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -8978,7 +9149,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8990,7 +9161,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[76]
+	mi := &file_messages_commands_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9003,7 +9174,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{76}
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Route) GetPartitions() []uint32 {
@@ -9052,7 +9223,7 @@ type ConfigureClass struct {
 
 func (x *ConfigureClass) Reset() {
 	*x = ConfigureClass{}
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9064,7 +9235,7 @@ func (x *ConfigureClass) String() string {
 func (*ConfigureClass) ProtoMessage() {}
 
 func (x *ConfigureClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[77]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9077,7 +9248,7 @@ func (x *ConfigureClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureClass.ProtoReflect.Descriptor instead.
 func (*ConfigureClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{77}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ConfigureClass) GetProcessor() string {
@@ -9159,7 +9330,7 @@ type MoveActors struct {
 
 func (x *MoveActors) Reset() {
 	*x = MoveActors{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9171,7 +9342,7 @@ func (x *MoveActors) String() string {
 func (*MoveActors) ProtoMessage() {}
 
 func (x *MoveActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9184,7 +9355,7 @@ func (x *MoveActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveActors.ProtoReflect.Descriptor instead.
 func (*MoveActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *MoveActors) GetProcessor() string {
@@ -9295,7 +9466,7 @@ type MovedActor struct {
 
 func (x *MovedActor) Reset() {
 	*x = MovedActor{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9307,7 +9478,7 @@ func (x *MovedActor) String() string {
 func (*MovedActor) ProtoMessage() {}
 
 func (x *MovedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9320,7 +9491,7 @@ func (x *MovedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedActor.ProtoReflect.Descriptor instead.
 func (*MovedActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *MovedActor) GetVersion() uint32 {
@@ -9393,7 +9564,7 @@ type MovedKey struct {
 
 func (x *MovedKey) Reset() {
 	*x = MovedKey{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9405,7 +9576,7 @@ func (x *MovedKey) String() string {
 func (*MovedKey) ProtoMessage() {}
 
 func (x *MovedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9418,7 +9589,7 @@ func (x *MovedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedKey.ProtoReflect.Descriptor instead.
 func (*MovedKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *MovedKey) GetPaused() bool {
@@ -9467,7 +9638,7 @@ type LeftCalls struct {
 
 func (x *LeftCalls) Reset() {
 	*x = LeftCalls{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9479,7 +9650,7 @@ func (x *LeftCalls) String() string {
 func (*LeftCalls) ProtoMessage() {}
 
 func (x *LeftCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9492,7 +9663,7 @@ func (x *LeftCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftCalls.ProtoReflect.Descriptor instead.
 func (*LeftCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *LeftCalls) GetLeft() uint32 {
@@ -9521,7 +9692,7 @@ type FreedPermit struct {
 
 func (x *FreedPermit) Reset() {
 	*x = FreedPermit{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9533,7 +9704,7 @@ func (x *FreedPermit) String() string {
 func (*FreedPermit) ProtoMessage() {}
 
 func (x *FreedPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9546,7 +9717,7 @@ func (x *FreedPermit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreedPermit.ProtoReflect.Descriptor instead.
 func (*FreedPermit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *FreedPermit) GetKey() string {
@@ -9583,7 +9754,7 @@ type MovedFeed struct {
 
 func (x *MovedFeed) Reset() {
 	*x = MovedFeed{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9595,7 +9766,7 @@ func (x *MovedFeed) String() string {
 func (*MovedFeed) ProtoMessage() {}
 
 func (x *MovedFeed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9608,7 +9779,7 @@ func (x *MovedFeed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedFeed.ProtoReflect.Descriptor instead.
 func (*MovedFeed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *MovedFeed) GetStay() *Stay {
@@ -9650,7 +9821,7 @@ type Stay struct {
 
 func (x *Stay) Reset() {
 	*x = Stay{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9662,7 +9833,7 @@ func (x *Stay) String() string {
 func (*Stay) ProtoMessage() {}
 
 func (x *Stay) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9675,7 +9846,7 @@ func (x *Stay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stay.ProtoReflect.Descriptor instead.
 func (*Stay) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Stay) GetPartition() uint32 {
@@ -9704,7 +9875,7 @@ type SetLowSpace struct {
 
 func (x *SetLowSpace) Reset() {
 	*x = SetLowSpace{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9716,7 +9887,7 @@ func (x *SetLowSpace) String() string {
 func (*SetLowSpace) ProtoMessage() {}
 
 func (x *SetLowSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9729,7 +9900,7 @@ func (x *SetLowSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLowSpace.ProtoReflect.Descriptor instead.
 func (*SetLowSpace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SetLowSpace) GetPartition() uint32 {
@@ -9758,7 +9929,7 @@ type FindCycle struct {
 
 func (x *FindCycle) Reset() {
 	*x = FindCycle{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9770,7 +9941,7 @@ func (x *FindCycle) String() string {
 func (*FindCycle) ProtoMessage() {}
 
 func (x *FindCycle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9783,7 +9954,7 @@ func (x *FindCycle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCycle.ProtoReflect.Descriptor instead.
 func (*FindCycle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *FindCycle) GetPath() []*Waiter {
@@ -9819,7 +9990,7 @@ type Waiter struct {
 
 func (x *Waiter) Reset() {
 	*x = Waiter{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9831,7 +10002,7 @@ func (x *Waiter) String() string {
 func (*Waiter) ProtoMessage() {}
 
 func (x *Waiter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9844,7 +10015,7 @@ func (x *Waiter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Waiter.ProtoReflect.Descriptor instead.
 func (*Waiter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Waiter) GetCall() []byte {
@@ -9887,7 +10058,7 @@ type WantActor struct {
 
 func (x *WantActor) Reset() {
 	*x = WantActor{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9899,7 +10070,7 @@ func (x *WantActor) String() string {
 func (*WantActor) ProtoMessage() {}
 
 func (x *WantActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9912,7 +10083,7 @@ func (x *WantActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantActor.ProtoReflect.Descriptor instead.
 func (*WantActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *WantActor) GetProcessor() string {
@@ -9991,7 +10162,7 @@ type FinishMove struct {
 
 func (x *FinishMove) Reset() {
 	*x = FinishMove{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10003,7 +10174,7 @@ func (x *FinishMove) String() string {
 func (*FinishMove) ProtoMessage() {}
 
 func (x *FinishMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10016,7 +10187,7 @@ func (x *FinishMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishMove.ProtoReflect.Descriptor instead.
 func (*FinishMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *FinishMove) GetProcessor() string {
@@ -10066,7 +10237,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10078,7 +10249,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10091,7 +10262,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Schedule) GetCron() string {
@@ -10188,7 +10359,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10200,7 +10371,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10213,7 +10384,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -10333,7 +10504,7 @@ type TickPeriod struct {
 
 func (x *TickPeriod) Reset() {
 	*x = TickPeriod{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10345,7 +10516,7 @@ func (x *TickPeriod) String() string {
 func (*TickPeriod) ProtoMessage() {}
 
 func (x *TickPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10358,7 +10529,7 @@ func (x *TickPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickPeriod.ProtoReflect.Descriptor instead.
 func (*TickPeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TickPeriod) GetFirst() int64 {
@@ -10388,7 +10559,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10400,7 +10571,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10413,7 +10584,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -10456,7 +10627,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10468,7 +10639,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10481,7 +10652,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -10575,7 +10746,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10587,7 +10758,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10600,7 +10771,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -10749,7 +10920,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10761,7 +10932,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10774,7 +10945,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -10825,7 +10996,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10837,7 +11008,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10850,7 +11021,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -10957,7 +11128,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10969,7 +11140,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10982,7 +11153,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -11023,7 +11194,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11035,7 +11206,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11048,7 +11219,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -11122,7 +11293,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11134,7 +11305,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11147,7 +11318,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -11207,7 +11378,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11219,7 +11390,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11232,7 +11403,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -11290,7 +11461,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11302,7 +11473,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11315,7 +11486,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -11361,7 +11532,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11373,7 +11544,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11386,7 +11557,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -11442,7 +11613,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11454,7 +11625,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11467,7 +11638,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -11551,7 +11722,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11563,7 +11734,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11576,7 +11747,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -11654,7 +11825,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11666,7 +11837,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11679,7 +11850,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -11708,7 +11879,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11720,7 +11891,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11733,7 +11904,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -11766,7 +11937,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11778,7 +11949,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11791,7 +11962,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -11853,7 +12024,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11865,7 +12036,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11878,7 +12049,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -11907,7 +12078,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11919,7 +12090,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11932,7 +12103,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Ingest) GetSource() string {
@@ -12009,7 +12180,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12021,7 +12192,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12034,7 +12205,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -12110,7 +12281,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12122,7 +12293,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12135,7 +12306,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -12155,7 +12326,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12167,7 +12338,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12180,7 +12351,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -12199,7 +12370,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12211,7 +12382,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12224,7 +12395,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -12250,7 +12421,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12262,7 +12433,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12275,7 +12446,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -12324,7 +12495,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12336,7 +12507,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12349,7 +12520,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -12377,7 +12548,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12389,7 +12560,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12402,7 +12573,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -12433,13 +12604,15 @@ type KeyRules struct {
 	Debounce      int64                  `protobuf:"varint,8,opt,name=debounce,proto3" json:"debounce,omitempty"`              // milliseconds
 	MaxWait       int64                  `protobuf:"varint,9,opt,name=max_wait,json=maxWait,proto3" json:"max_wait,omitempty"` // milliseconds
 	Cache         int64                  `protobuf:"varint,10,opt,name=cache,proto3" json:"cache,omitempty"`                   // milliseconds
+	Batch         uint32                 `protobuf:"varint,34,opt,name=batch,proto3" json:"batch,omitempty"`                   // the size of a full batch, or 0; from Level080 on
+	Parameter     string                 `protobuf:"bytes,35,opt,name=parameter,proto3" json:"parameter,omitempty"`            // with batch: the name by which a call can pass its one value
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12451,7 +12624,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12464,7 +12637,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -12537,6 +12710,20 @@ func (x *KeyRules) GetCache() int64 {
 	return 0
 }
 
+func (x *KeyRules) GetBatch() uint32 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+func (x *KeyRules) GetParameter() string {
+	if x != nil {
+		return x.Parameter
+	}
+	return ""
+}
+
 // ConfigureKey overrides a socket's rules for one key. Fields that are unset stay as they are.
 // An actor can only be paused, through any socket of its class.
 type ConfigureKey struct {
@@ -12553,7 +12740,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12565,7 +12752,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12578,7 +12765,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -12642,7 +12829,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12654,7 +12841,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12667,7 +12854,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -12747,7 +12934,7 @@ type RewriteActors struct {
 
 func (x *RewriteActors) Reset() {
 	*x = RewriteActors{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12759,7 +12946,7 @@ func (x *RewriteActors) String() string {
 func (*RewriteActors) ProtoMessage() {}
 
 func (x *RewriteActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12772,7 +12959,7 @@ func (x *RewriteActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActors.ProtoReflect.Descriptor instead.
 func (*RewriteActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *RewriteActors) GetProcessor() string {
@@ -12819,7 +13006,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12831,7 +13018,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12844,7 +13031,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -12910,7 +13097,7 @@ type IndexLoader struct {
 
 func (x *IndexLoader) Reset() {
 	*x = IndexLoader{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12922,7 +13109,7 @@ func (x *IndexLoader) String() string {
 func (*IndexLoader) ProtoMessage() {}
 
 func (x *IndexLoader) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12935,7 +13122,7 @@ func (x *IndexLoader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
 func (*IndexLoader) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *IndexLoader) GetCommit() string {
@@ -12985,7 +13172,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12997,7 +13184,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13010,7 +13197,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -13038,7 +13225,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13050,7 +13237,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13063,7 +13250,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -13107,7 +13294,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13119,7 +13306,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13132,7 +13319,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -13210,7 +13397,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13222,7 +13409,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13235,7 +13422,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -13272,7 +13459,7 @@ type ChangePlaces struct {
 
 func (x *ChangePlaces) Reset() {
 	*x = ChangePlaces{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13284,7 +13471,7 @@ func (x *ChangePlaces) String() string {
 func (*ChangePlaces) ProtoMessage() {}
 
 func (x *ChangePlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13297,7 +13484,7 @@ func (x *ChangePlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePlaces.ProtoReflect.Descriptor instead.
 func (*ChangePlaces) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ChangePlaces) GetProcessor() string {
@@ -13350,7 +13537,7 @@ type PlaceChange struct {
 
 func (x *PlaceChange) Reset() {
 	*x = PlaceChange{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13362,7 +13549,7 @@ func (x *PlaceChange) String() string {
 func (*PlaceChange) ProtoMessage() {}
 
 func (x *PlaceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13375,7 +13562,7 @@ func (x *PlaceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceChange.ProtoReflect.Descriptor instead.
 func (*PlaceChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *PlaceChange) GetChange() isPlaceChange_Change {
@@ -13550,7 +13737,7 @@ type PlaceCaller struct {
 
 func (x *PlaceCaller) Reset() {
 	*x = PlaceCaller{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13562,7 +13749,7 @@ func (x *PlaceCaller) String() string {
 func (*PlaceCaller) ProtoMessage() {}
 
 func (x *PlaceCaller) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13575,7 +13762,7 @@ func (x *PlaceCaller) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceCaller.ProtoReflect.Descriptor instead.
 func (*PlaceCaller) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *PlaceCaller) GetSeq() uint64 {
@@ -13620,7 +13807,7 @@ type StandIn struct {
 
 func (x *StandIn) Reset() {
 	*x = StandIn{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13632,7 +13819,7 @@ func (x *StandIn) String() string {
 func (*StandIn) ProtoMessage() {}
 
 func (x *StandIn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13645,7 +13832,7 @@ func (x *StandIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandIn.ProtoReflect.Descriptor instead.
 func (*StandIn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *StandIn) GetSeq() uint64 {
@@ -13788,7 +13975,7 @@ type PlaceCost struct {
 
 func (x *PlaceCost) Reset() {
 	*x = PlaceCost{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13800,7 +13987,7 @@ func (x *PlaceCost) String() string {
 func (*PlaceCost) ProtoMessage() {}
 
 func (x *PlaceCost) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13813,7 +14000,7 @@ func (x *PlaceCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceCost.ProtoReflect.Descriptor instead.
 func (*PlaceCost) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *PlaceCost) GetKey() string {
@@ -13863,7 +14050,7 @@ type PlacePause struct {
 
 func (x *PlacePause) Reset() {
 	*x = PlacePause{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13875,7 +14062,7 @@ func (x *PlacePause) String() string {
 func (*PlacePause) ProtoMessage() {}
 
 func (x *PlacePause) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13888,7 +14075,7 @@ func (x *PlacePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacePause.ProtoReflect.Descriptor instead.
 func (*PlacePause) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *PlacePause) GetKey() string {
@@ -13928,7 +14115,7 @@ type GrantPlaces struct {
 
 func (x *GrantPlaces) Reset() {
 	*x = GrantPlaces{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13940,7 +14127,7 @@ func (x *GrantPlaces) String() string {
 func (*GrantPlaces) ProtoMessage() {}
 
 func (x *GrantPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13953,7 +14140,7 @@ func (x *GrantPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPlaces.ProtoReflect.Descriptor instead.
 func (*GrantPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *GrantPlaces) GetProcessor() string {
@@ -14022,7 +14209,7 @@ type PlaceGrant struct {
 
 func (x *PlaceGrant) Reset() {
 	*x = PlaceGrant{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14034,7 +14221,7 @@ func (x *PlaceGrant) String() string {
 func (*PlaceGrant) ProtoMessage() {}
 
 func (x *PlaceGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14047,7 +14234,7 @@ func (x *PlaceGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGrant.ProtoReflect.Descriptor instead.
 func (*PlaceGrant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *PlaceGrant) GetSeq() uint64 {
@@ -14123,7 +14310,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14135,7 +14322,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14148,7 +14335,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -14219,7 +14406,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14231,7 +14418,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14244,7 +14431,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -14274,7 +14461,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14286,7 +14473,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14299,7 +14486,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -14362,7 +14549,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14374,7 +14561,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14387,7 +14574,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Changes) GetBase() string {
@@ -14591,7 +14778,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14603,7 +14790,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14616,7 +14803,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -14650,7 +14837,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14662,7 +14849,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14675,7 +14862,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -14699,7 +14886,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14711,7 +14898,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14724,7 +14911,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -14838,7 +15025,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14850,7 +15037,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14863,7 +15050,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -15095,7 +15282,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15107,7 +15294,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15120,7 +15307,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -15204,7 +15391,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15216,7 +15403,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15229,7 +15416,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -15328,7 +15515,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15340,7 +15527,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15353,7 +15540,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -15528,7 +15715,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15540,7 +15727,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15553,7 +15740,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -15714,7 +15901,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15726,7 +15913,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15739,7 +15926,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -15870,7 +16057,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15882,7 +16069,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15895,7 +16082,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -15961,7 +16148,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15973,7 +16160,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15986,7 +16173,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -16034,7 +16221,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16046,7 +16233,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16059,7 +16246,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -16084,7 +16271,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16096,7 +16283,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16109,7 +16296,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -16173,7 +16360,7 @@ type Repetition struct {
 
 func (x *Repetition) Reset() {
 	*x = Repetition{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16185,7 +16372,7 @@ func (x *Repetition) String() string {
 func (*Repetition) ProtoMessage() {}
 
 func (x *Repetition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16198,7 +16385,7 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
 func (*Repetition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Repetition) GetNote() string {
@@ -16290,7 +16477,7 @@ type CopiedHead struct {
 
 func (x *CopiedHead) Reset() {
 	*x = CopiedHead{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16302,7 +16489,7 @@ func (x *CopiedHead) String() string {
 func (*CopiedHead) ProtoMessage() {}
 
 func (x *CopiedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16315,7 +16502,7 @@ func (x *CopiedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedHead.ProtoReflect.Descriptor instead.
 func (*CopiedHead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *CopiedHead) GetRerunOf() []byte {
@@ -16399,7 +16586,7 @@ type CopiedRecorder struct {
 
 func (x *CopiedRecorder) Reset() {
 	*x = CopiedRecorder{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16411,7 +16598,7 @@ func (x *CopiedRecorder) String() string {
 func (*CopiedRecorder) ProtoMessage() {}
 
 func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16424,7 +16611,7 @@ func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedRecorder.ProtoReflect.Descriptor instead.
 func (*CopiedRecorder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *CopiedRecorder) GetId() []byte {
@@ -16455,7 +16642,7 @@ type CopiedEntry struct {
 
 func (x *CopiedEntry) Reset() {
 	*x = CopiedEntry{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16467,7 +16654,7 @@ func (x *CopiedEntry) String() string {
 func (*CopiedEntry) ProtoMessage() {}
 
 func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16480,7 +16667,7 @@ func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEntry.ProtoReflect.Descriptor instead.
 func (*CopiedEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *CopiedEntry) GetArguments() *Arguments {
@@ -16532,7 +16719,7 @@ type CopiedPosition struct {
 
 func (x *CopiedPosition) Reset() {
 	*x = CopiedPosition{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16544,7 +16731,7 @@ func (x *CopiedPosition) String() string {
 func (*CopiedPosition) ProtoMessage() {}
 
 func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16557,7 +16744,7 @@ func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedPosition.ProtoReflect.Descriptor instead.
 func (*CopiedPosition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *CopiedPosition) GetTopic() []byte {
@@ -16607,7 +16794,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16619,7 +16806,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16632,7 +16819,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *JournalPiece) GetFrom() uint32 {
@@ -16669,7 +16856,7 @@ type SetHeir struct {
 
 func (x *SetHeir) Reset() {
 	*x = SetHeir{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16681,7 +16868,7 @@ func (x *SetHeir) String() string {
 func (*SetHeir) ProtoMessage() {}
 
 func (x *SetHeir) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16694,7 +16881,7 @@ func (x *SetHeir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHeir.ProtoReflect.Descriptor instead.
 func (*SetHeir) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *SetHeir) GetCall() []byte {
@@ -16735,7 +16922,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16747,7 +16934,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16760,7 +16947,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -16832,7 +17019,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16844,7 +17031,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16857,7 +17044,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -16918,7 +17105,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16930,7 +17117,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16943,7 +17130,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -17048,7 +17235,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17060,7 +17247,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17073,7 +17260,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -17114,7 +17301,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17126,7 +17313,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17139,7 +17326,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -17211,7 +17398,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17223,7 +17410,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17236,7 +17423,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -17273,7 +17460,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17285,7 +17472,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17298,7 +17485,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -17341,7 +17528,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17353,7 +17540,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17366,7 +17553,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -17388,7 +17575,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17400,7 +17587,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17413,7 +17600,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -17448,7 +17635,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17460,7 +17647,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17473,7 +17660,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -17506,7 +17693,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17518,7 +17705,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17531,7 +17718,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -17595,7 +17782,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17607,7 +17794,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17620,7 +17807,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -17654,7 +17841,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17666,7 +17853,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17679,7 +17866,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -17700,7 +17887,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17712,7 +17899,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17725,7 +17912,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -17754,7 +17941,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17766,7 +17953,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17779,7 +17966,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -17814,7 +18001,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17826,7 +18013,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17839,7 +18026,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -17869,7 +18056,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17881,7 +18068,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17894,7 +18081,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -17965,7 +18152,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17977,7 +18164,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17990,7 +18177,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -18221,7 +18408,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18233,7 +18420,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18246,7 +18433,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -18275,7 +18462,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18287,7 +18474,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18300,7 +18487,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -18336,7 +18523,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18348,7 +18535,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18361,7 +18548,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -18400,7 +18587,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18412,7 +18599,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18425,7 +18612,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -18473,7 +18660,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18485,7 +18672,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18498,7 +18685,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -18519,7 +18706,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18531,7 +18718,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18544,7 +18731,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -18564,7 +18751,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18576,7 +18763,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18589,7 +18776,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -18608,7 +18795,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18620,7 +18807,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18633,7 +18820,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -18649,7 +18836,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18661,7 +18848,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18674,7 +18861,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Create) GetObject() *Object {
@@ -18720,7 +18907,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18732,7 +18919,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18745,7 +18932,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *By) GetUser() string {
@@ -18831,7 +19018,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18843,7 +19030,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18856,7 +19043,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Function) GetName() string {
@@ -18992,7 +19179,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19004,7 +19191,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19017,7 +19204,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Parameter) GetName() string {
@@ -19081,7 +19268,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19093,7 +19280,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19106,7 +19293,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Update) GetKind() Kind {
@@ -19235,7 +19422,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19247,7 +19434,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19260,7 +19447,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -19311,7 +19498,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19323,7 +19510,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19336,7 +19523,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -19371,7 +19558,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19383,7 +19570,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19396,7 +19583,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -19430,7 +19617,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19442,7 +19629,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19455,7 +19642,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -19524,7 +19711,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19536,7 +19723,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19549,7 +19736,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -19618,7 +19805,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19630,7 +19817,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19643,7 +19830,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -19703,7 +19890,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19715,7 +19902,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19728,7 +19915,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -19779,7 +19966,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19791,7 +19978,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19804,7 +19991,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -19846,7 +20033,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19858,7 +20045,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19871,7 +20058,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -19901,7 +20088,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19913,7 +20100,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19926,7 +20113,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -19972,7 +20159,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19984,7 +20171,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19997,7 +20184,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -20052,7 +20239,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20064,7 +20251,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20077,7 +20264,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -20099,7 +20286,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20111,7 +20298,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20124,7 +20311,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -20158,7 +20345,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20170,7 +20357,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20183,7 +20370,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -20204,7 +20391,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20216,7 +20403,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20229,7 +20416,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -20266,7 +20453,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20278,7 +20465,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20291,7 +20478,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -20326,7 +20513,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20338,7 +20525,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20351,7 +20538,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -20380,7 +20567,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20392,7 +20579,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20405,7 +20592,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -20433,7 +20620,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20445,7 +20632,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20458,7 +20645,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Point) GetX() int32 {
@@ -20490,7 +20677,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20502,7 +20689,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20515,7 +20702,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -20596,7 +20783,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20608,7 +20795,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20621,7 +20808,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Report) GetNode() string {
@@ -20687,7 +20874,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20699,7 +20886,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20712,7 +20899,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -20820,7 +21007,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20832,7 +21019,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20845,7 +21032,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -20894,7 +21081,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20906,7 +21093,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20919,7 +21106,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -20940,7 +21127,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20952,7 +21139,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20965,7 +21152,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -20986,7 +21173,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20998,7 +21185,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21011,7 +21198,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -21031,7 +21218,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21043,7 +21230,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21056,7 +21243,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -21080,7 +21267,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21092,7 +21279,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21105,7 +21292,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Replica) GetNode() string {
@@ -21156,7 +21343,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21168,7 +21355,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21181,7 +21368,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -21248,7 +21435,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21260,7 +21447,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21273,7 +21460,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -21385,7 +21572,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21397,7 +21584,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21410,7 +21597,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Location) GetPath() string {
@@ -21464,7 +21651,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21476,7 +21663,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21489,7 +21676,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -21670,7 +21857,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21682,7 +21869,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21695,7 +21882,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -21715,7 +21902,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21727,7 +21914,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21740,7 +21927,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -21766,7 +21953,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21778,7 +21965,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21791,7 +21978,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -21862,7 +22049,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21874,7 +22061,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21887,7 +22074,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -21929,7 +22116,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21941,7 +22128,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21954,7 +22141,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -21983,7 +22170,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21995,7 +22182,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22008,7 +22195,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Completed) GetStale() bool {
@@ -22052,7 +22239,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22064,7 +22251,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22077,7 +22264,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -22132,7 +22319,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22144,7 +22331,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22157,7 +22344,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -22260,7 +22447,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22272,7 +22459,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22285,7 +22472,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *Start) GetSession() string {
@@ -22597,7 +22784,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22609,7 +22796,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22622,7 +22809,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -22674,7 +22861,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22686,7 +22873,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22699,7 +22886,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Abort) GetSession() string {
@@ -22751,7 +22938,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22763,7 +22950,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22776,7 +22963,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{234}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -22832,7 +23019,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22844,7 +23031,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22857,7 +23044,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{235}
+	return file_messages_commands_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -22935,7 +23122,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22947,7 +23134,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22960,7 +23147,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{236}
+	return file_messages_commands_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -23007,7 +23194,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23019,7 +23206,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23032,7 +23219,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{237}
+	return file_messages_commands_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -23072,7 +23259,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23084,7 +23271,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23097,7 +23284,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{238}
+	return file_messages_commands_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -23118,7 +23305,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23130,7 +23317,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23143,7 +23330,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{239}
+	return file_messages_commands_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -23171,7 +23358,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23183,7 +23370,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23196,7 +23383,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{240}
+	return file_messages_commands_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -23226,7 +23413,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23238,7 +23425,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23251,7 +23438,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{241}
+	return file_messages_commands_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -23283,7 +23470,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23295,7 +23482,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23308,7 +23495,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{242}
+	return file_messages_commands_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *MapInfo) GetName() string {
@@ -23355,7 +23542,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23367,7 +23554,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23380,7 +23567,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{243}
+	return file_messages_commands_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *MapRange) GetMap() string {
@@ -23445,7 +23632,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23457,7 +23644,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23470,7 +23657,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{244}
+	return file_messages_commands_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -23497,7 +23684,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23509,7 +23696,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23522,7 +23709,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{245}
+	return file_messages_commands_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -23542,7 +23729,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23554,7 +23741,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23567,7 +23754,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{246}
+	return file_messages_commands_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -23587,7 +23774,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23599,7 +23786,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23612,7 +23799,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{247}
+	return file_messages_commands_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -23631,7 +23818,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23643,7 +23830,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23656,7 +23843,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{248}
+	return file_messages_commands_proto_rawDescGZIP(), []int{250}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -23669,7 +23856,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23681,7 +23868,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23694,7 +23881,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{249}
+	return file_messages_commands_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -23723,7 +23910,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23735,7 +23922,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23748,7 +23935,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{250}
+	return file_messages_commands_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -23806,7 +23993,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23818,7 +24005,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23831,7 +24018,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{251}
+	return file_messages_commands_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *AppSocket) GetName() string {
@@ -23865,7 +24052,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23877,7 +24064,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23890,7 +24077,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{252}
+	return file_messages_commands_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -23934,7 +24121,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23946,7 +24133,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23959,7 +24146,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{253}
+	return file_messages_commands_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -24008,7 +24195,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24020,7 +24207,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24033,7 +24220,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{254}
+	return file_messages_commands_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -24110,7 +24297,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24122,7 +24309,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24135,7 +24322,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{255}
+	return file_messages_commands_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -24164,7 +24351,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24176,7 +24363,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24189,7 +24376,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{256}
+	return file_messages_commands_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -24209,7 +24396,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24221,7 +24408,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24234,7 +24421,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{257}
+	return file_messages_commands_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -24257,7 +24444,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24269,7 +24456,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24282,7 +24469,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{258}
+	return file_messages_commands_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -24325,7 +24512,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24337,7 +24524,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24350,7 +24537,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{259}
+	return file_messages_commands_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -24413,7 +24600,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xd4\x1a\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xe5\x1b\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -24495,7 +24682,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06charge\x18\xa2\a \x01(\v2\x0f.flow.v1.ChargeR\x06charge\x12\x15\n" +
 	"\x05after\x18\xa3\x02 \x01(\tR\x05after\x12$\n" +
 	"\rlimit_attempt\x18\xe7\x05 \x01(\rR\flimitAttempt\x12\x1c\n" +
-	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x1a\n" +
+	"\trun_ahead\x18\xa2\x02 \x01(\bR\brunAhead\x12\x15\n" +
+	"\x05batch\x18\xe4\b \x01(\fR\x05batch\x12\x1c\n" +
+	"\tbatch_seq\x18\xe5\b \x01(\x04R\bbatchSeq\x12 \n" +
+	"\vbatch_limit\x18\xe6\b \x01(\rR\n" +
+	"batchLimit\x128\n" +
+	"\fleased_batch\x18\xe7\b \x01(\v2\x14.flow.v1.LeasedBatchR\vleasedBatch\x12\x1a\n" +
 	"\bappended\x18\\ \x01(\bR\bappended\x12\x1c\n" +
 	"\tleft_home\x18\xa4\x02 \x01(\bR\bleftHome\x12\"\n" +
 	"\fturn_offered\x18\xba\x04 \x01(\bR\vturnOffered\x12$\n" +
@@ -24548,7 +24740,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vrepaired_as\x18\xe2\x04 \x01(\fR\n" +
 	"repairedAs\x12\x1f\n" +
 	"\vmax_retries\x18o \x01(\x05R\n" +
-	"maxRetries\"\x87\x01\n" +
+	"maxRetries\"^\n" +
+	"\vLeasedBatch\x12\x18\n" +
+	"\amembers\x18\x01 \x01(\fR\amembers\x12\x12\n" +
+	"\x04open\x18\x02 \x01(\rR\x04open\x12!\n" +
+	"\x04code\x18\x03 \x01(\v2\r.flow.v1.CodeR\x04code\"\x87\x01\n" +
 	"\x06Charge\x12\x12\n" +
 	"\x04cost\x18\x01 \x01(\x03R\x04cost\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x10\n" +
@@ -25015,7 +25211,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xb9\x06\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xec\x06\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -25045,8 +25241,14 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\brestarts\x18\x80\x05 \x03(\tR\brestarts\x12\x1a\n" +
 	"\bset_tags\x18\xd0\x05 \x03(\tR\asetTags\x12\x19\n" +
 	"\arestart\x18\x84\a \x01(\bR\arestart\x12\x18\n" +
-	"\x04cost\x18\xa2\a \x01(\x03H\x00R\x04cost\x88\x01\x01:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01B\a\n" +
-	"\x05_costJ\x04\b\f\x10\r\"4\n" +
+	"\x04cost\x18\xa2\a \x01(\x03H\x00R\x04cost\x88\x01\x01\x121\n" +
+	"\amembers\x18\xe4\b \x03(\v2\x16.flow.v1.MemberOutcomeR\amembers:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01B\a\n" +
+	"\x05_costJ\x04\b\f\x10\r\"\xa8\x01\n" +
+	"\rMemberOutcome\x12*\n" +
+	"\aoutcome\x18\x01 \x01(\x0e2\x10.flow.v1.OutcomeR\aoutcome\x12\x16\n" +
+	"\x06result\x18\x02 \x01(\fR\x06result\x12*\n" +
+	"\afailure\x18\x03 \x01(\v2\x10.flow.v1.FailureR\afailure\x12'\n" +
+	"\x06snooze\x18\x04 \x01(\v2\x0f.flow.v1.SnoozeR\x06snooze\"4\n" +
 	"\x06Snooze\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x03R\x05after\x12\x14\n" +
 	"\x05pause\x18\x02 \x01(\tR\x05pause\"N\n" +
@@ -25491,7 +25693,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\acommand\x18\x02 \x01(\fR\acommand\"<\n" +
 	"\tDelivered\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\rR\x02to\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq:\r\x8a\xb5\x18\t\b\xc9\x01\x10\x03\x18\x00 \x01\"\xa6\x02\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:\r\x8a\xb5\x18\t\b\xc9\x01\x10\x03\x18\x00 \x01\"\xda\x02\n" +
 	"\bKeyRules\x12\x10\n" +
 	"\x03per\x18\x01 \x01(\tR\x03per\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\rR\bposition\x12$\n" +
@@ -25505,7 +25707,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bdebounce\x18\b \x01(\x03R\bdebounce\x12\x19\n" +
 	"\bmax_wait\x18\t \x01(\x03R\amaxWait\x12\x14\n" +
 	"\x05cache\x18\n" +
-	" \x01(\x03R\x05cacheB\x0e\n" +
+	" \x01(\x03R\x05cache\x12\x14\n" +
+	"\x05batch\x18\" \x01(\rR\x05batch\x12\x1c\n" +
+	"\tparameter\x18# \x01(\tR\tparameterB\x0e\n" +
 	"\f_default_key\"\xdd\x01\n" +
 	"\fConfigureKey\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x10\n" +
@@ -26685,7 +26889,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 261)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 263)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -26706,578 +26910,586 @@ var file_messages_commands_proto_goTypes = []any{
 	(*Failure)(nil),             // 16: flow.v1.Failure
 	(*Event)(nil),               // 17: flow.v1.Event
 	(*Call)(nil),                // 18: flow.v1.Call
-	(*Charge)(nil),              // 19: flow.v1.Charge
-	(*RunTags)(nil),             // 20: flow.v1.RunTags
-	(*Step)(nil),                // 21: flow.v1.Step
-	(*Closure)(nil),             // 22: flow.v1.Closure
-	(*InheritedCode)(nil),       // 23: flow.v1.InheritedCode
-	(*Loop)(nil),                // 24: flow.v1.Loop
-	(*StepPolicy)(nil),          // 25: flow.v1.StepPolicy
-	(*Awaited)(nil),             // 26: flow.v1.Awaited
-	(*Arrival)(nil),             // 27: flow.v1.Arrival
-	(*Enqueue)(nil),             // 28: flow.v1.Enqueue
-	(*Arrive)(nil),              // 29: flow.v1.Arrive
-	(*Placeholder)(nil),         // 30: flow.v1.Placeholder
-	(*SendPlaceholder)(nil),     // 31: flow.v1.SendPlaceholder
-	(*ConfigureQueue)(nil),      // 32: flow.v1.ConfigureQueue
-	(*Binding)(nil),             // 33: flow.v1.Binding
-	(*Bind)(nil),                // 34: flow.v1.Bind
-	(*RemoveQueue)(nil),         // 35: flow.v1.RemoveQueue
-	(*Publish)(nil),             // 36: flow.v1.Publish
-	(*FanOut)(nil),              // 37: flow.v1.FanOut
-	(*Copy)(nil),                // 38: flow.v1.Copy
-	(*RedriveDead)(nil),         // 39: flow.v1.RedriveDead
-	(*DropDead)(nil),            // 40: flow.v1.DropDead
-	(*EditDead)(nil),            // 41: flow.v1.EditDead
-	(*Part)(nil),                // 42: flow.v1.Part
-	(*Evaluation)(nil),          // 43: flow.v1.Evaluation
-	(*Variable)(nil),            // 44: flow.v1.Variable
-	(*StartWorkflow)(nil),       // 45: flow.v1.StartWorkflow
-	(*Rerun)(nil),               // 46: flow.v1.Rerun
-	(*Place)(nil),               // 47: flow.v1.Place
-	(*Steer)(nil),               // 48: flow.v1.Steer
-	(*Answer)(nil),              // 49: flow.v1.Answer
-	(*Ask)(nil),                 // 50: flow.v1.Ask
-	(*AnswerSocket)(nil),        // 51: flow.v1.AnswerSocket
-	(*CopyAnswer)(nil),          // 52: flow.v1.CopyAnswer
-	(*ProbeAnswers)(nil),        // 53: flow.v1.ProbeAnswers
-	(*AnswerReceived)(nil),      // 54: flow.v1.AnswerReceived
-	(*BackfillShard)(nil),       // 55: flow.v1.BackfillShard
-	(*LendSlots)(nil),           // 56: flow.v1.LendSlots
-	(*CopySources)(nil),         // 57: flow.v1.CopySources
-	(*Undelivered)(nil),         // 58: flow.v1.Undelivered
-	(*BeginStep)(nil),           // 59: flow.v1.BeginStep
-	(*EndedStep)(nil),           // 60: flow.v1.EndedStep
-	(*ChildMetrics)(nil),        // 61: flow.v1.ChildMetrics
-	(*DiscardedAnswer)(nil),     // 62: flow.v1.DiscardedAnswer
-	(*Throttle)(nil),            // 63: flow.v1.Throttle
-	(*PutChunk)(nil),            // 64: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 65: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 66: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 67: flow.v1.Grant
-	(*Revoke)(nil),              // 68: flow.v1.Revoke
-	(*EndSession)(nil),          // 69: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 70: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 71: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 72: flow.v1.ForgetNode
-	(*Complete)(nil),            // 73: flow.v1.Complete
-	(*Snooze)(nil),              // 74: flow.v1.Snooze
-	(*CompleteBatch)(nil),       // 75: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 76: flow.v1.Cancel
-	(*BlockParent)(nil),         // 77: flow.v1.BlockParent
-	(*Tick)(nil),                // 78: flow.v1.Tick
-	(*ClockGap)(nil),            // 79: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 80: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 81: flow.v1.ConfigureProcessor
-	(*MissingMethod)(nil),       // 82: flow.v1.MissingMethod
-	(*QueueRouting)(nil),        // 83: flow.v1.QueueRouting
-	(*QueueRoute)(nil),          // 84: flow.v1.QueueRoute
-	(*CanaryRoute)(nil),         // 85: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 86: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 87: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 88: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 89: flow.v1.ConfigureSocket
-	(*Route)(nil),               // 90: flow.v1.Route
-	(*ConfigureClass)(nil),      // 91: flow.v1.ConfigureClass
-	(*MoveActors)(nil),          // 92: flow.v1.MoveActors
-	(*MovedActor)(nil),          // 93: flow.v1.MovedActor
-	(*MovedKey)(nil),            // 94: flow.v1.MovedKey
-	(*LeftCalls)(nil),           // 95: flow.v1.LeftCalls
-	(*FreedPermit)(nil),         // 96: flow.v1.FreedPermit
-	(*MovedFeed)(nil),           // 97: flow.v1.MovedFeed
-	(*Stay)(nil),                // 98: flow.v1.Stay
-	(*SetLowSpace)(nil),         // 99: flow.v1.SetLowSpace
-	(*FindCycle)(nil),           // 100: flow.v1.FindCycle
-	(*Waiter)(nil),              // 101: flow.v1.Waiter
-	(*WantActor)(nil),           // 102: flow.v1.WantActor
-	(*FinishMove)(nil),          // 103: flow.v1.FinishMove
-	(*Schedule)(nil),            // 104: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 105: flow.v1.ScheduleState
-	(*TickPeriod)(nil),          // 106: flow.v1.TickPeriod
-	(*Leap)(nil),                // 107: flow.v1.Leap
-	(*FireSchedule)(nil),        // 108: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 109: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 110: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 111: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 112: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 113: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 114: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 115: flow.v1.Backfill
-	(*Ticked)(nil),              // 116: flow.v1.Ticked
-	(*Retention)(nil),           // 117: flow.v1.Retention
-	(*PlugTo)(nil),              // 118: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 119: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 120: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 121: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 122: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 123: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 124: flow.v1.Ingest
-	(*IngestItem)(nil),          // 125: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 126: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 127: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 128: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 129: flow.v1.Deliver
-	(*Parcel)(nil),              // 130: flow.v1.Parcel
-	(*Delivered)(nil),           // 131: flow.v1.Delivered
-	(*KeyRules)(nil),            // 132: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 133: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 134: flow.v1.SetState
-	(*RewriteActors)(nil),       // 135: flow.v1.RewriteActors
-	(*DeclaredIndex)(nil),       // 136: flow.v1.DeclaredIndex
-	(*IndexLoader)(nil),         // 137: flow.v1.IndexLoader
-	(*ConfigureIndexes)(nil),    // 138: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 139: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 140: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 141: flow.v1.ConfigureLimits
-	(*ChangePlaces)(nil),        // 142: flow.v1.ChangePlaces
-	(*PlaceChange)(nil),         // 143: flow.v1.PlaceChange
-	(*PlaceCaller)(nil),         // 144: flow.v1.PlaceCaller
-	(*StandIn)(nil),             // 145: flow.v1.StandIn
-	(*PlaceCost)(nil),           // 146: flow.v1.PlaceCost
-	(*PlacePause)(nil),          // 147: flow.v1.PlacePause
-	(*GrantPlaces)(nil),         // 148: flow.v1.GrantPlaces
-	(*PlaceGrant)(nil),          // 149: flow.v1.PlaceGrant
-	(*OverrideLimit)(nil),       // 150: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 151: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 152: flow.v1.RemoveClass
-	(*Changes)(nil),             // 153: flow.v1.Changes
-	(*AskReply)(nil),            // 154: flow.v1.AskReply
-	(*JournalRef)(nil),          // 155: flow.v1.JournalRef
-	(*Reminder)(nil),            // 156: flow.v1.Reminder
-	(*Request)(nil),             // 157: flow.v1.Request
-	(*SendCall)(nil),            // 158: flow.v1.SendCall
-	(*AppendItems)(nil),         // 159: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 160: flow.v1.TurnInput
-	(*Turn)(nil),                // 161: flow.v1.Turn
-	(*TurnStart)(nil),           // 162: flow.v1.TurnStart
-	(*StepStart)(nil),           // 163: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 164: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 165: flow.v1.Orphan
-	(*RerunCall)(nil),           // 166: flow.v1.RerunCall
-	(*Repetition)(nil),          // 167: flow.v1.Repetition
-	(*CopiedHead)(nil),          // 168: flow.v1.CopiedHead
-	(*CopiedRecorder)(nil),      // 169: flow.v1.CopiedRecorder
-	(*CopiedEntry)(nil),         // 170: flow.v1.CopiedEntry
-	(*CopiedPosition)(nil),      // 171: flow.v1.CopiedPosition
-	(*JournalPiece)(nil),        // 172: flow.v1.JournalPiece
-	(*SetHeir)(nil),             // 173: flow.v1.SetHeir
-	(*RewindCall)(nil),          // 174: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 175: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 176: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 177: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 178: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 179: flow.v1.RetryNow
-	(*Resolution)(nil),          // 180: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 181: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 182: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 183: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 184: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 185: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 186: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 187: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 188: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 189: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 190: flow.v1.Found
-	(*NodeInfo)(nil),            // 191: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 192: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 193: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 194: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 195: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 196: flow.v1.EndRepair
-	(*SetForming)(nil),          // 197: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 198: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 199: flow.v1.Rebalance
-	(*Create)(nil),              // 200: flow.v1.Create
-	(*By)(nil),                  // 201: flow.v1.By
-	(*Function)(nil),            // 202: flow.v1.Function
-	(*Parameter)(nil),           // 203: flow.v1.Parameter
-	(*Update)(nil),              // 204: flow.v1.Update
-	(*Delete)(nil),              // 205: flow.v1.Delete
-	(*StoreCommit)(nil),         // 206: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 207: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 208: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 209: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 210: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 211: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 212: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 213: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 214: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 215: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 216: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 217: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 218: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 219: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 220: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 221: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 222: flow.v1.SocketPlace
-	(*Point)(nil),               // 223: flow.v1.Point
-	(*ModelChange)(nil),         // 224: flow.v1.ModelChange
-	(*Report)(nil),              // 225: flow.v1.Report
-	(*DeploymentReport)(nil),    // 226: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 227: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 228: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 229: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 230: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 231: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 232: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 233: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 234: flow.v1.ErrorInfo
-	(*Location)(nil),            // 235: flow.v1.Location
-	(*Reply)(nil),               // 236: flow.v1.Reply
-	(*Replies)(nil),             // 237: flow.v1.Replies
-	(*ChunkPut)(nil),            // 238: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 239: flow.v1.Enqueued
-	(*Changed)(nil),             // 240: flow.v1.Changed
-	(*Deliveries)(nil),          // 241: flow.v1.Deliveries
-	(*Completed)(nil),           // 242: flow.v1.Completed
-	(*CallReply)(nil),           // 243: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 244: flow.v1.DeadLetter
-	(*Start)(nil),               // 245: flow.v1.Start
-	(*Spacing)(nil),             // 246: flow.v1.Spacing
-	(*Abort)(nil),               // 247: flow.v1.Abort
-	(*ImportActors)(nil),        // 248: flow.v1.ImportActors
-	(*ActorData)(nil),           // 249: flow.v1.ActorData
-	(*DueReminder)(nil),         // 250: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 251: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 252: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 253: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 254: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 255: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 256: flow.v1.MapInfo
-	(*MapRange)(nil),            // 257: flow.v1.MapRange
-	(*MapPage)(nil),             // 258: flow.v1.MapPage
-	(*Notified)(nil),            // 259: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 260: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 261: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 262: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 263: flow.v1.Ended
-	(*Manifest)(nil),            // 264: flow.v1.Manifest
-	(*AppSocket)(nil),           // 265: flow.v1.AppSocket
-	(*Progress)(nil),            // 266: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 267: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 268: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 269: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 270: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 271: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 272: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 273: flow.v1.LeaseBlobs
-	nil,                         // 274: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 275: flow.v1.FunctionKind
-	(*Code)(nil),                // 276: flow.v1.Code
-	(*ExternalCode)(nil),        // 277: flow.v1.ExternalCode
-	(*Object)(nil),              // 278: flow.v1.Object
-	(*Setting)(nil),             // 279: flow.v1.Setting
-	(*Webhook)(nil),             // 280: flow.v1.Webhook
-	(ArgumentKind)(0),           // 281: flow.v1.ArgumentKind
-	(Kind)(0),                   // 282: flow.v1.Kind
-	(*StoredCommit)(nil),        // 283: flow.v1.StoredCommit
-	(*Socket)(nil),              // 284: flow.v1.Socket
-	(*BuildProblem)(nil),        // 285: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 286: flow.v1.BackupStatus
+	(*LeasedBatch)(nil),         // 19: flow.v1.LeasedBatch
+	(*Charge)(nil),              // 20: flow.v1.Charge
+	(*RunTags)(nil),             // 21: flow.v1.RunTags
+	(*Step)(nil),                // 22: flow.v1.Step
+	(*Closure)(nil),             // 23: flow.v1.Closure
+	(*InheritedCode)(nil),       // 24: flow.v1.InheritedCode
+	(*Loop)(nil),                // 25: flow.v1.Loop
+	(*StepPolicy)(nil),          // 26: flow.v1.StepPolicy
+	(*Awaited)(nil),             // 27: flow.v1.Awaited
+	(*Arrival)(nil),             // 28: flow.v1.Arrival
+	(*Enqueue)(nil),             // 29: flow.v1.Enqueue
+	(*Arrive)(nil),              // 30: flow.v1.Arrive
+	(*Placeholder)(nil),         // 31: flow.v1.Placeholder
+	(*SendPlaceholder)(nil),     // 32: flow.v1.SendPlaceholder
+	(*ConfigureQueue)(nil),      // 33: flow.v1.ConfigureQueue
+	(*Binding)(nil),             // 34: flow.v1.Binding
+	(*Bind)(nil),                // 35: flow.v1.Bind
+	(*RemoveQueue)(nil),         // 36: flow.v1.RemoveQueue
+	(*Publish)(nil),             // 37: flow.v1.Publish
+	(*FanOut)(nil),              // 38: flow.v1.FanOut
+	(*Copy)(nil),                // 39: flow.v1.Copy
+	(*RedriveDead)(nil),         // 40: flow.v1.RedriveDead
+	(*DropDead)(nil),            // 41: flow.v1.DropDead
+	(*EditDead)(nil),            // 42: flow.v1.EditDead
+	(*Part)(nil),                // 43: flow.v1.Part
+	(*Evaluation)(nil),          // 44: flow.v1.Evaluation
+	(*Variable)(nil),            // 45: flow.v1.Variable
+	(*StartWorkflow)(nil),       // 46: flow.v1.StartWorkflow
+	(*Rerun)(nil),               // 47: flow.v1.Rerun
+	(*Place)(nil),               // 48: flow.v1.Place
+	(*Steer)(nil),               // 49: flow.v1.Steer
+	(*Answer)(nil),              // 50: flow.v1.Answer
+	(*Ask)(nil),                 // 51: flow.v1.Ask
+	(*AnswerSocket)(nil),        // 52: flow.v1.AnswerSocket
+	(*CopyAnswer)(nil),          // 53: flow.v1.CopyAnswer
+	(*ProbeAnswers)(nil),        // 54: flow.v1.ProbeAnswers
+	(*AnswerReceived)(nil),      // 55: flow.v1.AnswerReceived
+	(*BackfillShard)(nil),       // 56: flow.v1.BackfillShard
+	(*LendSlots)(nil),           // 57: flow.v1.LendSlots
+	(*CopySources)(nil),         // 58: flow.v1.CopySources
+	(*Undelivered)(nil),         // 59: flow.v1.Undelivered
+	(*BeginStep)(nil),           // 60: flow.v1.BeginStep
+	(*EndedStep)(nil),           // 61: flow.v1.EndedStep
+	(*ChildMetrics)(nil),        // 62: flow.v1.ChildMetrics
+	(*DiscardedAnswer)(nil),     // 63: flow.v1.DiscardedAnswer
+	(*Throttle)(nil),            // 64: flow.v1.Throttle
+	(*PutChunk)(nil),            // 65: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),        // 66: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),         // 67: flow.v1.EnqueueLane
+	(*Grant)(nil),               // 68: flow.v1.Grant
+	(*Revoke)(nil),              // 69: flow.v1.Revoke
+	(*EndSession)(nil),          // 70: flow.v1.EndSession
+	(*ExpireSlots)(nil),         // 71: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),         // 72: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),          // 73: flow.v1.ForgetNode
+	(*Complete)(nil),            // 74: flow.v1.Complete
+	(*MemberOutcome)(nil),       // 75: flow.v1.MemberOutcome
+	(*Snooze)(nil),              // 76: flow.v1.Snooze
+	(*CompleteBatch)(nil),       // 77: flow.v1.CompleteBatch
+	(*Cancel)(nil),              // 78: flow.v1.Cancel
+	(*BlockParent)(nil),         // 79: flow.v1.BlockParent
+	(*Tick)(nil),                // 80: flow.v1.Tick
+	(*ClockGap)(nil),            // 81: flow.v1.ClockGap
+	(*SetDiskHold)(nil),         // 82: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),  // 83: flow.v1.ConfigureProcessor
+	(*MissingMethod)(nil),       // 84: flow.v1.MissingMethod
+	(*QueueRouting)(nil),        // 85: flow.v1.QueueRouting
+	(*QueueRoute)(nil),          // 86: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),         // 87: flow.v1.CanaryRoute
+	(*RetainCode)(nil),          // 88: flow.v1.RetainCode
+	(*StoreCode)(nil),           // 89: flow.v1.StoreCode
+	(*PruneCode)(nil),           // 90: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),     // 91: flow.v1.ConfigureSocket
+	(*Route)(nil),               // 92: flow.v1.Route
+	(*ConfigureClass)(nil),      // 93: flow.v1.ConfigureClass
+	(*MoveActors)(nil),          // 94: flow.v1.MoveActors
+	(*MovedActor)(nil),          // 95: flow.v1.MovedActor
+	(*MovedKey)(nil),            // 96: flow.v1.MovedKey
+	(*LeftCalls)(nil),           // 97: flow.v1.LeftCalls
+	(*FreedPermit)(nil),         // 98: flow.v1.FreedPermit
+	(*MovedFeed)(nil),           // 99: flow.v1.MovedFeed
+	(*Stay)(nil),                // 100: flow.v1.Stay
+	(*SetLowSpace)(nil),         // 101: flow.v1.SetLowSpace
+	(*FindCycle)(nil),           // 102: flow.v1.FindCycle
+	(*Waiter)(nil),              // 103: flow.v1.Waiter
+	(*WantActor)(nil),           // 104: flow.v1.WantActor
+	(*FinishMove)(nil),          // 105: flow.v1.FinishMove
+	(*Schedule)(nil),            // 106: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 107: flow.v1.ScheduleState
+	(*TickPeriod)(nil),          // 108: flow.v1.TickPeriod
+	(*Leap)(nil),                // 109: flow.v1.Leap
+	(*FireSchedule)(nil),        // 110: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 111: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 112: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 113: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 114: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 115: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 116: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 117: flow.v1.Backfill
+	(*Ticked)(nil),              // 118: flow.v1.Ticked
+	(*Retention)(nil),           // 119: flow.v1.Retention
+	(*PlugTo)(nil),              // 120: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 121: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 122: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 123: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 124: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 125: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 126: flow.v1.Ingest
+	(*IngestItem)(nil),          // 127: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 128: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 129: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 130: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 131: flow.v1.Deliver
+	(*Parcel)(nil),              // 132: flow.v1.Parcel
+	(*Delivered)(nil),           // 133: flow.v1.Delivered
+	(*KeyRules)(nil),            // 134: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 135: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 136: flow.v1.SetState
+	(*RewriteActors)(nil),       // 137: flow.v1.RewriteActors
+	(*DeclaredIndex)(nil),       // 138: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),         // 139: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),    // 140: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 141: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),       // 142: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 143: flow.v1.ConfigureLimits
+	(*ChangePlaces)(nil),        // 144: flow.v1.ChangePlaces
+	(*PlaceChange)(nil),         // 145: flow.v1.PlaceChange
+	(*PlaceCaller)(nil),         // 146: flow.v1.PlaceCaller
+	(*StandIn)(nil),             // 147: flow.v1.StandIn
+	(*PlaceCost)(nil),           // 148: flow.v1.PlaceCost
+	(*PlacePause)(nil),          // 149: flow.v1.PlacePause
+	(*GrantPlaces)(nil),         // 150: flow.v1.GrantPlaces
+	(*PlaceGrant)(nil),          // 151: flow.v1.PlaceGrant
+	(*OverrideLimit)(nil),       // 152: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 153: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 154: flow.v1.RemoveClass
+	(*Changes)(nil),             // 155: flow.v1.Changes
+	(*AskReply)(nil),            // 156: flow.v1.AskReply
+	(*JournalRef)(nil),          // 157: flow.v1.JournalRef
+	(*Reminder)(nil),            // 158: flow.v1.Reminder
+	(*Request)(nil),             // 159: flow.v1.Request
+	(*SendCall)(nil),            // 160: flow.v1.SendCall
+	(*AppendItems)(nil),         // 161: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 162: flow.v1.TurnInput
+	(*Turn)(nil),                // 163: flow.v1.Turn
+	(*TurnStart)(nil),           // 164: flow.v1.TurnStart
+	(*StepStart)(nil),           // 165: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 166: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 167: flow.v1.Orphan
+	(*RerunCall)(nil),           // 168: flow.v1.RerunCall
+	(*Repetition)(nil),          // 169: flow.v1.Repetition
+	(*CopiedHead)(nil),          // 170: flow.v1.CopiedHead
+	(*CopiedRecorder)(nil),      // 171: flow.v1.CopiedRecorder
+	(*CopiedEntry)(nil),         // 172: flow.v1.CopiedEntry
+	(*CopiedPosition)(nil),      // 173: flow.v1.CopiedPosition
+	(*JournalPiece)(nil),        // 174: flow.v1.JournalPiece
+	(*SetHeir)(nil),             // 175: flow.v1.SetHeir
+	(*RewindCall)(nil),          // 176: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 177: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 178: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 179: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 180: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 181: flow.v1.RetryNow
+	(*Resolution)(nil),          // 182: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 183: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 184: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 185: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 186: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 187: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 188: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 189: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 190: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 191: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 192: flow.v1.Found
+	(*NodeInfo)(nil),            // 193: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 194: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 195: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 196: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 197: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 198: flow.v1.EndRepair
+	(*SetForming)(nil),          // 199: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 200: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 201: flow.v1.Rebalance
+	(*Create)(nil),              // 202: flow.v1.Create
+	(*By)(nil),                  // 203: flow.v1.By
+	(*Function)(nil),            // 204: flow.v1.Function
+	(*Parameter)(nil),           // 205: flow.v1.Parameter
+	(*Update)(nil),              // 206: flow.v1.Update
+	(*Delete)(nil),              // 207: flow.v1.Delete
+	(*StoreCommit)(nil),         // 208: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 209: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 210: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 211: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 212: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),         // 213: flow.v1.ValuePeriod
+	(*ValueChange)(nil),         // 214: flow.v1.ValueChange
+	(*StagedSettings)(nil),      // 215: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 216: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 217: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 218: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 219: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 220: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 221: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 222: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 223: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 224: flow.v1.SocketPlace
+	(*Point)(nil),               // 225: flow.v1.Point
+	(*ModelChange)(nil),         // 226: flow.v1.ModelChange
+	(*Report)(nil),              // 227: flow.v1.Report
+	(*DeploymentReport)(nil),    // 228: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 229: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 230: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),   // 231: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),        // 232: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 233: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 234: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 235: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 236: flow.v1.ErrorInfo
+	(*Location)(nil),            // 237: flow.v1.Location
+	(*Reply)(nil),               // 238: flow.v1.Reply
+	(*Replies)(nil),             // 239: flow.v1.Replies
+	(*ChunkPut)(nil),            // 240: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 241: flow.v1.Enqueued
+	(*Changed)(nil),             // 242: flow.v1.Changed
+	(*Deliveries)(nil),          // 243: flow.v1.Deliveries
+	(*Completed)(nil),           // 244: flow.v1.Completed
+	(*CallReply)(nil),           // 245: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 246: flow.v1.DeadLetter
+	(*Start)(nil),               // 247: flow.v1.Start
+	(*Spacing)(nil),             // 248: flow.v1.Spacing
+	(*Abort)(nil),               // 249: flow.v1.Abort
+	(*ImportActors)(nil),        // 250: flow.v1.ImportActors
+	(*ActorData)(nil),           // 251: flow.v1.ActorData
+	(*DueReminder)(nil),         // 252: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 253: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 254: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 255: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 256: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 257: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 258: flow.v1.MapInfo
+	(*MapRange)(nil),            // 259: flow.v1.MapRange
+	(*MapPage)(nil),             // 260: flow.v1.MapPage
+	(*Notified)(nil),            // 261: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 262: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 263: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 264: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 265: flow.v1.Ended
+	(*Manifest)(nil),            // 266: flow.v1.Manifest
+	(*AppSocket)(nil),           // 267: flow.v1.AppSocket
+	(*Progress)(nil),            // 268: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 269: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 270: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 271: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 272: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 273: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 274: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 275: flow.v1.LeaseBlobs
+	nil,                         // 276: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 277: flow.v1.FunctionKind
+	(*Code)(nil),                // 278: flow.v1.Code
+	(*ExternalCode)(nil),        // 279: flow.v1.ExternalCode
+	(*Object)(nil),              // 280: flow.v1.Object
+	(*Setting)(nil),             // 281: flow.v1.Setting
+	(*Webhook)(nil),             // 282: flow.v1.Webhook
+	(ArgumentKind)(0),           // 283: flow.v1.ArgumentKind
+	(Kind)(0),                   // 284: flow.v1.Kind
+	(*StoredCommit)(nil),        // 285: flow.v1.StoredCommit
+	(*Socket)(nil),              // 286: flow.v1.Socket
+	(*BuildProblem)(nil),        // 287: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 288: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
-	21,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	275, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	25,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	20,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
+	22,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
+	277, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	26,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	21,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
 	0,   // 8: flow.v1.Call.state:type_name -> flow.v1.CallState
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
-	19,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
-	266, // 11: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	16,  // 12: flow.v1.Call.last_error:type_name -> flow.v1.Failure
-	16,  // 13: flow.v1.Call.error:type_name -> flow.v1.Failure
-	14,  // 14: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	26,  // 15: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	46,  // 16: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
-	25,  // 17: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	24,  // 18: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	23,  // 19: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	22,  // 20: flow.v1.Step.closure:type_name -> flow.v1.Closure
-	2,   // 21: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	14,  // 22: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	20,  // 23: flow.v1.Arrival.run_tags:type_name -> flow.v1.RunTags
-	30,  // 24: flow.v1.Arrival.placeholder:type_name -> flow.v1.Placeholder
-	14,  // 25: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	25,  // 26: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	20,  // 27: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
-	20,  // 28: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
-	0,   // 29: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
-	30,  // 30: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
-	117, // 31: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	33,  // 32: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	14,  // 33: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	20,  // 34: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
-	36,  // 35: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	38,  // 36: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	14,  // 37: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	3,   // 38: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	14,  // 39: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	25,  // 40: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	43,  // 41: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	44,  // 42: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
-	4,   // 43: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	28,  // 44: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	42,  // 45: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	46,  // 46: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	47,  // 47: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	49,  // 48: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	28,  // 49: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	21,  // 50: flow.v1.Ask.step:type_name -> flow.v1.Step
-	49,  // 51: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	28,  // 52: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
-	117, // 53: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	160, // 54: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
-	28,  // 55: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	241, // 56: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
-	28,  // 57: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	21,  // 58: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	276, // 59: flow.v1.BeginStep.code:type_name -> flow.v1.Code
-	21,  // 60: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 61: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	16,  // 62: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	45,  // 63: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	61,  // 64: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
-	14,  // 65: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	25,  // 66: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	20,  // 67: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	130, // 68: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	5,   // 69: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	71,  // 70: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	6,   // 71: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	16,  // 72: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	15,  // 73: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	153, // 74: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	74,  // 75: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	266, // 76: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	73,  // 77: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	276, // 78: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	85,  // 79: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	83,  // 80: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	82,  // 81: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	211, // 82: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
-	84,  // 83: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	84,  // 84: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	276, // 85: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	118, // 86: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	119, // 87: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	203, // 88: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	117, // 89: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	104, // 90: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	275, // 91: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	132, // 92: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	90,  // 93: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
-	132, // 94: flow.v1.Route.key:type_name -> flow.v1.KeyRules
-	90,  // 95: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
-	93,  // 96: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
-	93,  // 97: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
-	93,  // 98: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	93,  // 99: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
-	93,  // 100: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
-	96,  // 101: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
-	249, // 102: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
-	97,  // 103: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
-	94,  // 104: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
-	95,  // 105: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
-	98,  // 106: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
-	101, // 107: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
-	104, // 108: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	107, // 109: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	106, // 110: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 111: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	110, // 112: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	106, // 113: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 114: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	109, // 115: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	113, // 116: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	110, // 117: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	109, // 118: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	234, // 119: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	122, // 120: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	125, // 121: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	28,  // 122: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	65,  // 123: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	36,  // 124: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	125, // 125: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	130, // 126: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	137, // 127: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	136, // 128: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	201, // 129: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	140, // 130: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	143, // 131: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
-	145, // 132: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
-	145, // 133: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
-	146, // 134: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
-	147, // 135: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
-	144, // 136: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
-	149, // 137: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
-	19,  // 138: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
-	149, // 139: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
-	19,  // 140: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
-	201, // 141: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	157, // 142: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	156, // 143: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	254, // 144: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	26,  // 145: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 146: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	155, // 147: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	155, // 148: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	155, // 149: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	154, // 150: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	62,  // 151: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	155, // 152: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 153: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 154: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 155: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	25,  // 156: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 157: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	28,  // 158: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	21,  // 159: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	276, // 160: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	167, // 161: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
-	8,   // 162: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 163: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 164: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	160, // 165: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	157, // 166: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	62,  // 167: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	155, // 168: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	26,  // 169: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	161, // 170: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	161, // 171: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	163, // 172: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	275, // 173: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	164, // 174: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	20,  // 175: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	28,  // 176: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	275, // 177: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
-	168, // 178: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
-	276, // 179: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
-	169, // 180: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
-	14,  // 181: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
-	160, // 182: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
-	161, // 183: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
-	160, // 184: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
-	171, // 185: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
-	170, // 186: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
-	177, // 187: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 188: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	175, // 189: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	185, // 190: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	201, // 191: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	191, // 192: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	274, // 193: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	277, // 194: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	277, // 195: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	191, // 196: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	278, // 197: flow.v1.Create.object:type_name -> flow.v1.Object
-	202, // 198: flow.v1.Create.functions:type_name -> flow.v1.Function
-	265, // 199: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	201, // 200: flow.v1.Create.by:type_name -> flow.v1.By
-	203, // 201: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	275, // 202: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	279, // 203: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	280, // 204: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	281, // 205: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	282, // 206: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	278, // 207: flow.v1.Update.object:type_name -> flow.v1.Object
-	202, // 208: flow.v1.Update.functions:type_name -> flow.v1.Function
-	265, // 209: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	201, // 210: flow.v1.Update.by:type_name -> flow.v1.By
-	213, // 211: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	282, // 212: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	201, // 213: flow.v1.Delete.by:type_name -> flow.v1.By
-	283, // 214: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	201, // 215: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	201, // 216: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	201, // 217: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	282, // 218: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	253, // 219: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	201, // 220: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	234, // 221: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	211, // 222: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	202, // 223: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	212, // 224: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	284, // 225: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	284, // 226: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	213, // 227: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	201, // 228: flow.v1.Rollback.by:type_name -> flow.v1.By
-	201, // 229: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	219, // 230: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	224, // 231: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	201, // 232: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	222, // 233: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	223, // 234: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	200, // 235: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	204, // 236: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	205, // 237: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	226, // 238: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	278, // 239: flow.v1.Report.workers:type_name -> flow.v1.Object
-	264, // 240: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	285, // 241: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	264, // 242: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	232, // 243: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	286, // 244: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	232, // 245: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 246: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	235, // 247: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 248: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	234, // 249: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	239, // 250: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	240, // 251: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	242, // 252: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	243, // 253: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	237, // 254: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	238, // 255: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	252, // 256: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	116, // 257: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	269, // 258: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	236, // 259: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 260: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	241, // 261: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	278, // 262: flow.v1.Changed.object:type_name -> flow.v1.Object
-	241, // 263: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	278, // 264: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 265: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 266: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	175, // 267: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	178, // 268: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 269: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 270: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 271: flow.v1.Start.again:type_name -> flow.v1.Again
-	276, // 272: flow.v1.Start.code:type_name -> flow.v1.Code
-	275, // 273: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	162, // 274: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	256, // 275: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	20,  // 276: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	246, // 277: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	212, // 278: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	249, // 279: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	250, // 280: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	254, // 281: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 282: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	251, // 283: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	255, // 284: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	255, // 285: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	105, // 286: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 287: flow.v1.Ended.call:type_name -> flow.v1.Call
-	202, // 288: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	265, // 289: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	264, // 290: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	284, // 291: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	267, // 292: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	267, // 293: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	268, // 294: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	268, // 295: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	268, // 296: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	297, // [297:297] is the sub-list for method output_type
-	297, // [297:297] is the sub-list for method input_type
-	297, // [297:297] is the sub-list for extension type_name
-	297, // [297:297] is the sub-list for extension extendee
-	0,   // [0:297] is the sub-list for field type_name
+	20,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
+	19,  // 11: flow.v1.Call.leased_batch:type_name -> flow.v1.LeasedBatch
+	268, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	16,  // 13: flow.v1.Call.last_error:type_name -> flow.v1.Failure
+	16,  // 14: flow.v1.Call.error:type_name -> flow.v1.Failure
+	14,  // 15: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
+	27,  // 16: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	47,  // 17: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	278, // 18: flow.v1.LeasedBatch.code:type_name -> flow.v1.Code
+	26,  // 19: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	25,  // 20: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	24,  // 21: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	23,  // 22: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	2,   // 23: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	14,  // 24: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	21,  // 25: flow.v1.Arrival.run_tags:type_name -> flow.v1.RunTags
+	31,  // 26: flow.v1.Arrival.placeholder:type_name -> flow.v1.Placeholder
+	14,  // 27: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	26,  // 28: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	21,  // 29: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
+	21,  // 30: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
+	0,   // 31: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
+	31,  // 32: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
+	119, // 33: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	34,  // 34: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	14,  // 35: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	21,  // 36: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
+	37,  // 37: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	39,  // 38: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	14,  // 39: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	3,   // 40: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	14,  // 41: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	26,  // 42: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	44,  // 43: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	45,  // 44: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	4,   // 45: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
+	29,  // 46: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	43,  // 47: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	47,  // 48: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	48,  // 49: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	50,  // 50: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	29,  // 51: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	22,  // 52: flow.v1.Ask.step:type_name -> flow.v1.Step
+	50,  // 53: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	29,  // 54: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
+	119, // 55: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
+	162, // 56: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	29,  // 57: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
+	243, // 58: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	29,  // 59: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	22,  // 60: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	278, // 61: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	22,  // 62: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 63: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	16,  // 64: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	46,  // 65: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	62,  // 66: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
+	14,  // 67: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	26,  // 68: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	21,  // 69: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
+	132, // 70: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 71: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	72,  // 72: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 73: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	16,  // 74: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	15,  // 75: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	155, // 76: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	76,  // 77: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
+	268, // 78: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	75,  // 79: flow.v1.Complete.members:type_name -> flow.v1.MemberOutcome
+	6,   // 80: flow.v1.MemberOutcome.outcome:type_name -> flow.v1.Outcome
+	16,  // 81: flow.v1.MemberOutcome.failure:type_name -> flow.v1.Failure
+	76,  // 82: flow.v1.MemberOutcome.snooze:type_name -> flow.v1.Snooze
+	74,  // 83: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	278, // 84: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	87,  // 85: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	85,  // 86: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	84,  // 87: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
+	213, // 88: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	86,  // 89: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	86,  // 90: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	278, // 91: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	120, // 92: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	121, // 93: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	205, // 94: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	119, // 95: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	106, // 96: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	277, // 97: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	134, // 98: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	92,  // 99: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
+	134, // 100: flow.v1.Route.key:type_name -> flow.v1.KeyRules
+	92,  // 101: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
+	95,  // 102: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
+	95,  // 103: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
+	95,  // 104: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
+	95,  // 105: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
+	95,  // 106: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
+	98,  // 107: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
+	251, // 108: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	99,  // 109: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
+	96,  // 110: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
+	97,  // 111: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
+	100, // 112: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
+	103, // 113: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
+	106, // 114: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	109, // 115: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	108, // 116: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 117: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	112, // 118: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	108, // 119: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 120: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	111, // 121: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	115, // 122: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	112, // 123: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	111, // 124: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	236, // 125: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	124, // 126: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	127, // 127: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	29,  // 128: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	66,  // 129: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	37,  // 130: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	127, // 131: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	132, // 132: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	139, // 133: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	138, // 134: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	203, // 135: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	142, // 136: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	145, // 137: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
+	147, // 138: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
+	147, // 139: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
+	148, // 140: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
+	149, // 141: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
+	146, // 142: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
+	151, // 143: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
+	20,  // 144: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
+	151, // 145: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
+	20,  // 146: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
+	203, // 147: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	159, // 148: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	158, // 149: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	256, // 150: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	27,  // 151: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 152: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	157, // 153: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	157, // 154: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	157, // 155: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	156, // 156: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	63,  // 157: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	157, // 158: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 159: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 160: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 161: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	26,  // 162: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 163: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	29,  // 164: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	22,  // 165: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	278, // 166: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	169, // 167: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	8,   // 168: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 169: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 170: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	162, // 171: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	159, // 172: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	63,  // 173: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	157, // 174: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	27,  // 175: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	163, // 176: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	163, // 177: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	165, // 178: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	277, // 179: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	166, // 180: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	21,  // 181: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	29,  // 182: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	277, // 183: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	170, // 184: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	278, // 185: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	171, // 186: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 187: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	162, // 188: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	163, // 189: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	162, // 190: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	173, // 191: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	172, // 192: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	179, // 193: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 194: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	177, // 195: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	187, // 196: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	203, // 197: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	193, // 198: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	276, // 199: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	279, // 200: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	279, // 201: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	193, // 202: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	280, // 203: flow.v1.Create.object:type_name -> flow.v1.Object
+	204, // 204: flow.v1.Create.functions:type_name -> flow.v1.Function
+	267, // 205: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	203, // 206: flow.v1.Create.by:type_name -> flow.v1.By
+	205, // 207: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	277, // 208: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	281, // 209: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	282, // 210: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	283, // 211: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	284, // 212: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	280, // 213: flow.v1.Update.object:type_name -> flow.v1.Object
+	204, // 214: flow.v1.Update.functions:type_name -> flow.v1.Function
+	267, // 215: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	203, // 216: flow.v1.Update.by:type_name -> flow.v1.By
+	215, // 217: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	284, // 218: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	203, // 219: flow.v1.Delete.by:type_name -> flow.v1.By
+	285, // 220: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	203, // 221: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	203, // 222: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	203, // 223: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	284, // 224: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	255, // 225: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	203, // 226: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	236, // 227: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	213, // 228: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	204, // 229: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	214, // 230: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	286, // 231: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	286, // 232: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	215, // 233: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	203, // 234: flow.v1.Rollback.by:type_name -> flow.v1.By
+	203, // 235: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	221, // 236: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	226, // 237: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	203, // 238: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	224, // 239: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	225, // 240: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	202, // 241: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	206, // 242: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	207, // 243: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	228, // 244: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	280, // 245: flow.v1.Report.workers:type_name -> flow.v1.Object
+	266, // 246: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	287, // 247: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	266, // 248: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	234, // 249: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	288, // 250: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	234, // 251: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 252: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	237, // 253: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 254: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	236, // 255: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	241, // 256: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	242, // 257: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	244, // 258: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	245, // 259: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	239, // 260: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	240, // 261: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	254, // 262: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	118, // 263: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	271, // 264: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	238, // 265: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 266: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	243, // 267: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	280, // 268: flow.v1.Changed.object:type_name -> flow.v1.Object
+	243, // 269: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	280, // 270: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 271: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 272: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	177, // 273: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	180, // 274: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 275: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 276: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 277: flow.v1.Start.again:type_name -> flow.v1.Again
+	278, // 278: flow.v1.Start.code:type_name -> flow.v1.Code
+	277, // 279: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	164, // 280: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	258, // 281: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	21,  // 282: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	248, // 283: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	214, // 284: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	251, // 285: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	252, // 286: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	256, // 287: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 288: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	253, // 289: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	257, // 290: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	257, // 291: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	107, // 292: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 293: flow.v1.Ended.call:type_name -> flow.v1.Call
+	204, // 294: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	267, // 295: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	266, // 296: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	286, // 297: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	269, // 298: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	269, // 299: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	270, // 300: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	270, // 301: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	270, // 302: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	303, // [303:303] is the sub-list for method output_type
+	303, // [303:303] is the sub-list for method input_type
+	303, // [303:303] is the sub-list for extension type_name
+	303, // [303:303] is the sub-list for extension extendee
+	0,   // [0:303] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -27287,21 +27499,21 @@ func file_messages_commands_proto_init() {
 	}
 	file_messages_model_proto_init()
 	file_messages_options_proto_init()
-	file_messages_commands_proto_msgTypes[11].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[32].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[47].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[59].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[75].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[80].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[97].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[12].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[33].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[48].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[60].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[77].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[82].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[99].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[118].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[119].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[120].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[129].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[121].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[122].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[131].OneofWrappers = []any{
 		(*PlaceChange_Wanted)(nil),
 		(*PlaceChange_Recounted)(nil),
 		(*PlaceChange_Started)(nil),
@@ -27313,17 +27525,17 @@ func file_messages_commands_proto_init() {
 		(*PlaceChange_Erased)(nil),
 		(*PlaceChange_Blocked)(nil),
 	}
-	file_messages_commands_proto_msgTypes[131].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[136].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[139].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[143].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[144].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[210].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[133].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[138].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[141].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[145].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[146].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[212].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[222].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[224].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -27341,7 +27553,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   261,
+			NumMessages:   263,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

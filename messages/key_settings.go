@@ -35,7 +35,9 @@ func (s *Socket) CheckKeySettings(op, subject string) *Error {
 		return invalid("cache cannot be combined with per, busy or debounce").WithHint("a cache uses all arguments as its key, and joins identical calls")
 	case s.Debounce != 0 && s.mergesWhenBusy():
 		return invalid("debounce cannot be combined with busy=%s", s.Busy)
-	case s.MaxWait != 0 && s.Debounce == 0:
+	case s.Batch != 0 && s.batchConflict() != "":
+		return invalid("batch cannot be combined with %s", s.batchConflict())
+	case s.MaxWait != 0 && s.Debounce == 0 && s.Batch == 0:
 		return invalid("max_wait has no effect without debounce").WithHint("set debounce, or use max_waiting to limit the number of waiting calls")
 	case (s.mergesWhenBusy() || s.Cache != 0) && s.KeyConcurrency > MaxBusyLimit:
 		return invalid("the concurrency per key is too large for calls that join or replace: %d (limit %d)", s.KeyConcurrency, MaxBusyLimit)

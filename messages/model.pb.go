@@ -144,6 +144,10 @@ const (
 	FunctionKind_FUNCTION_DURABLE_METHOD  FunctionKind = 5
 	// A closure that a durable function runs with `step`. Only calls have this kind.
 	FunctionKind_FUNCTION_STEP FunctionKind = 6
+	// A call that runs in a batch. Only calls have this kind.
+	FunctionKind_FUNCTION_BATCH_MEMBER FunctionKind = 7
+	// A call that runs a function once for several members. Only calls have this kind.
+	FunctionKind_FUNCTION_BATCH FunctionKind = 8
 )
 
 // Enum value maps for FunctionKind.
@@ -156,6 +160,8 @@ var (
 		4: "FUNCTION_READONLY_METHOD",
 		5: "FUNCTION_DURABLE_METHOD",
 		6: "FUNCTION_STEP",
+		7: "FUNCTION_BATCH_MEMBER",
+		8: "FUNCTION_BATCH",
 	}
 	FunctionKind_value = map[string]int32{
 		"FUNCTION_PLAIN":           0,
@@ -165,6 +171,8 @@ var (
 		"FUNCTION_READONLY_METHOD": 4,
 		"FUNCTION_DURABLE_METHOD":  5,
 		"FUNCTION_STEP":            6,
+		"FUNCTION_BATCH_MEMBER":    7,
+		"FUNCTION_BATCH":           8,
 	}
 )
 
@@ -2512,7 +2520,7 @@ type Socket struct {
 	// arrived for this long.
 	Debounce int64 `protobuf:"varint,165,opt,name=debounce,proto3" json:"debounce,omitempty"`
 	// The maximum delay that `debounce` can cause if calls keep arriving, in milliseconds. If 0,
-	// there is no limit.
+	// there is no limit. With `batch`, how long a call waits for its batch to fill, by default 100.
 	MaxWait int64 `protobuf:"varint,166,opt,name=max_wait,json=maxWait,proto3" json:"max_wait,omitempty"`
 	// How long a result is reused for calls with the same code, arguments and run tags, in
 	// milliseconds.
@@ -2523,6 +2531,9 @@ type Socket struct {
 	Expire int64 `protobuf:"varint,168,opt,name=expire,proto3" json:"expire,omitempty"`
 	// The kind of function that the socket calls. Flow copies it from the task.
 	Kind FunctionKind `protobuf:"varint,169,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
+	// The maximum number of calls that the function receives together, or 0 if it takes one call at a
+	// time. Flow copies it from the task's setting `batch`.
+	Batch uint32 `protobuf:"varint,1124,opt,name=batch,proto3" json:"batch,omitempty"`
 	// A limit on the total size of the values and blobs in the socket's finished calls, in bytes.
 	// Above the limit, the oldest calls are deleted, but not before they are ten minutes old. If 0,
 	// the network's setting applies.
@@ -2881,6 +2892,13 @@ func (x *Socket) GetKind() FunctionKind {
 		return x.Kind
 	}
 	return FunctionKind_FUNCTION_PLAIN
+}
+
+func (x *Socket) GetBatch() uint32 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
 }
 
 func (x *Socket) GetKeepBytes() int64 {
@@ -6845,7 +6863,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x04R\aversion\x126\n" +
-	"\x14exact_division_since\x18\x1d \x01(\x04B\x04\xa8\xb5\x18\x10R\x12exactDivisionSince\"\xcf\x0e\n" +
+	"\x14exact_division_since\x18\x1d \x01(\x04B\x04\xa8\xb5\x18\x10R\x12exactDivisionSince\"\xec\x0e\n" +
 	"\x06Socket\x12\x1e\n" +
 	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
@@ -6895,7 +6913,8 @@ const file_messages_model_proto_rawDesc = "" +
 	"\bmax_wait\x18\xa6\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\amaxWait\x12\x1b\n" +
 	"\x05cache\x18\xa7\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\x05cache\x12\x1d\n" +
 	"\x06expire\x18\xa8\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\x06expire\x12*\n" +
-	"\x04kind\x18\xa9\x01 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12$\n" +
+	"\x04kind\x18\xa9\x01 \x01(\x0e2\x15.flow.v1.FunctionKindR\x04kind\x12\x1b\n" +
+	"\x05batch\x18\xe4\b \x01(\rB\x04\xa8\xb5\x18\x10R\x05batch\x12$\n" +
 	"\n" +
 	"keep_bytes\x18\xdc\x01 \x01(\x03B\x04\x98\xb5\x18\x01R\tkeepBytes\x12\"\n" +
 	"\trun_ahead\x18\xa2\x02 \x01(\bB\x04\x98\xb5\x18\x01R\brunAhead\x12(\n" +
@@ -7297,7 +7316,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\vKIND_SOURCE\x10\x13\x12\x13\n" +
 	"\x0fKIND_JOIN_TOKEN\x10\x19\x12\x0e\n" +
 	"\n" +
-	"KIND_QUOTA\x10P*\xb3\x01\n" +
+	"KIND_QUOTA\x10P*\xe2\x01\n" +
 	"\fFunctionKind\x12\x12\n" +
 	"\x0eFUNCTION_PLAIN\x10\x00\x12\x16\n" +
 	"\x12FUNCTION_GENERATOR\x10\x01\x12\x14\n" +
@@ -7305,7 +7324,9 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x0fFUNCTION_METHOD\x10\x03\x12\x1c\n" +
 	"\x18FUNCTION_READONLY_METHOD\x10\x04\x12\x1b\n" +
 	"\x17FUNCTION_DURABLE_METHOD\x10\x05\x12\x11\n" +
-	"\rFUNCTION_STEP\x10\x06*u\n" +
+	"\rFUNCTION_STEP\x10\x06\x12\x19\n" +
+	"\x15FUNCTION_BATCH_MEMBER\x10\a\x12\x12\n" +
+	"\x0eFUNCTION_BATCH\x10\b*u\n" +
 	"\fArgumentKind\x12\x13\n" +
 	"\x0fPOSITIONAL_ONLY\x10\x00\x12\x19\n" +
 	"\x15POSITIONAL_OR_KEYWORD\x10\x01\x12\x12\n" +

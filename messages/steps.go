@@ -21,7 +21,7 @@ func StepSocket(id string) string { return id + stepsSuffix }
 // OwnerSocket returns the ID of the socket in the model whose permissions apply to a socket's calls.
 func OwnerSocket(id string) string {
 	id, _ = AskedSocket(id)
-	id, _ = AnsweredSocket(id)
+	id, _ = AnsweredSocket(BatchedSocket(id))
 	return strings.TrimSuffix(strings.TrimSuffix(strings.TrimSuffix(id, stepsSuffix), indexSuffix), rewriteSuffix)
 }
 

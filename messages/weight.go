@@ -47,6 +47,9 @@ func (c *Call) Weight() int {
 	if c.Written != 0 || c.PlugsOf != "" || c.PausedByParent {
 		n += 4*field + len(c.PlugsOf)
 	}
+	if len(c.Batch) > 0 || c.BatchLimit != 0 || c.LeasedBatch != nil {
+		n += 6*field + len(c.Batch) + proto.Size(c.LeasedBatch)
+	}
 	if c.LastError != nil {
 		n += field + proto.Size(c.LastError)
 	}

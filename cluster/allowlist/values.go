@@ -43,6 +43,9 @@ func valuesOf(c *messages.Complete) [][]byte {
 	for _, r := range c.Changes.GetReplies() {
 		optional = append(optional, r.Value)
 	}
+	for _, m := range c.Members {
+		optional = append(optional, m.Result)
+	}
 	for _, w := range c.Changes.GetAwaits() {
 		optional = append(optional, w.Question)
 	}
@@ -57,12 +60,15 @@ func sanitizeOutcome(c *messages.Complete) {
 	}
 	if slices.ContainsFunc(valuesOf(c), func(text []byte) bool { return !isValue(text) }) {
 		c.Outcome, c.Failure = messages.Outcome_BAD_RESULT, &messages.Failure{Type: messages.FailureBadResult, Message: "the worker node sent a value that is not JSON"}
-		c.Result, c.Output, c.Routed, c.Workflow, c.Changes = nil, nil, nil, nil, nil
+		c.Result, c.Output, c.Routed, c.Members, c.Workflow, c.Changes = nil, nil, nil, nil, nil, nil
 	}
 	if !isOptionalJSON(c.Progress.GetData()) {
 		c.Progress.Data = ""
 	}
 	sanitizeFailure(c.Failure, maxFailureDepth)
+	for _, m := range c.Members {
+		sanitizeFailure(m.Failure, maxFailureDepth)
+	}
 	for _, r := range c.Changes.GetReplies() {
 		sanitizeFailure(r.Error, maxFailureDepth)
 	}

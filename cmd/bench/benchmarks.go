@@ -24,6 +24,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	apps.RememberedIDs,
 	apps.KeyedCalls,
 	apps.SharedLimits,
+	apps.StoredBatches,
 	apps.CostRates,
 	apps.Soak,
 	python.Client,

@@ -54,6 +54,8 @@ func levelRule(t *testing.T) sourceRule {
 			"internal/state/":     "the state machines replay old logs",
 			"messages/feature.go": "it declares the levels",
 
+			"messages/codec_generated.go": "it encodes the levels that records store",
+
 			"messages/chunk.go":   "it reads and writes the stored form of large values",
 			"messages/value.go":   "the state machines name large values with it, also in old logs",
 			"messages/durable.go": "the state machines split names with it, also in old logs",

@@ -29,6 +29,9 @@ func Declared(f *messages.Function) (*messages.Socket, []string, error) {
 	if _, err := Limits([]*messages.Function{f}); err != nil {
 		return nil, nil, err
 	}
+	if err := CheckBatch(f); err != nil {
+		return nil, nil, err
+	}
 	for _, written := range f.GetSettings() {
 		if slices.Contains(notOfSocket, written.Name) || isKept(written) {
 			continue
@@ -74,7 +77,7 @@ func refuse(function string, written *messages.Setting, reason string) *messages
 }
 
 func namesInCode() []string {
-	names := append(slices.Clone(notOfSocket), index, unique)
+	names := append(slices.Clone(notOfSocket), index, unique, messages.BatchSetting)
 	for _, s := range Socket {
 		if s.InCode {
 			names = append(names, s.Name)
@@ -84,7 +87,9 @@ func namesInCode() []string {
 	return names
 }
 
-func isKept(s *messages.Setting) bool { return IsOfIndex(s) || s.GetName() == limits }
+func isKept(s *messages.Setting) bool {
+	return IsOfIndex(s) || s.GetName() == limits || s.GetName() == messages.BatchSetting
+}
 
 // Kept returns the settings that stay with a function, because they do not belong to its socket.
 func Kept(settings []*messages.Setting) (kept []*messages.Setting) {

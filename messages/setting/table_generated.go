@@ -210,7 +210,7 @@ var Socket = []Setting{
 	{Name: "debounce", Field: "socket.debounce", Form: messages.SettingOptions_DURATION, Default: "0", Topic: "Limits per key", Wide: true, InCode: true,
 		Help: "delay each call by this long, in seconds or with a unit. A newer call in the same group (see --per) replaces the delayed call and restarts the delay"},
 	{Name: "max_wait", Field: "socket.max_wait", Form: messages.SettingOptions_DURATION, Default: "0", Topic: "Limits per key", Wide: true, InCode: true,
-		Help: "maximum time that --debounce can delay a call while newer calls keep arriving, in seconds or with a unit; 0 means no limit"},
+		Help: "maximum time that --debounce can delay a call while newer calls keep arriving, in seconds or with a unit; 0 means no limit. With batch, how long a call waits for its batch to fill (default 100ms)"},
 	{Name: "cache", Field: "socket.cache", Form: messages.SettingOptions_DURATION, Default: "0", Topic: "Limits per key", Wide: true, InCode: true,
 		Help: "how long a result is reused for calls with the same code, arguments and run tags, in seconds or with a unit"},
 	{Name: "expire", Field: "socket.expire", Form: messages.SettingOptions_DURATION, Default: "0", Topic: "Retention", Wide: true, InCode: true, Kept: true,

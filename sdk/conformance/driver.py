@@ -273,6 +273,7 @@ class Run:
             "is": want["is"] if want.get("is") in classes else classes,
             "code": error.attributes.get("code"),
             "cause": error.cause and short(error.cause.type),
+            "omits": want.get("omits") if str(want.get("omits")) not in str(error._failure) else error._failure,
         }
         expect({name: got[name] for name in want}, want)
 

@@ -1,6 +1,7 @@
 # The cases that testing.local refuses, each with the first missing feature that it needs. It passes all others.
 
 always:
+  "batches: invalid batch settings fail the deployment": a node for deployments
   "cancellation: compensation follows a step that ignores its cancellation": a node for functions that block
   "cancellation: a retry follows a step that ignores its time limit": a node for functions that block
   "concurrency: tasks, steps and methods wait concurrently": a node for functions that block
@@ -24,6 +25,7 @@ always:
   "tags: the API refuses invalid tags": the API method Tasks/Submit
 
 in ordinary tests:
+  "batches: one poisoned member fails alone, given retries": the setting retries
   "deadlines: a deadline ends a stalled call": the setting retries
   "deadlines: children and steps have their own deadlines": the setting retries
   "deadlines: the cause of a durable call's deadline is its step's error": the setting retries

@@ -39,7 +39,7 @@ func newKeys(t *timeline) *keys {
 func (ks *keys) mailbox(k *messages.ConfigureSocket, args *messages.Arguments) (box *mailbox, name string, scope map[string]*mailbox) {
 	id, name := k.GetSocket(), standin.Argument[string](args, 0)
 	switch {
-	case k.GetKind() == messages.FunctionKind_FUNCTION_READONLY_METHOD:
+	case k.GetKind() == messages.FunctionKind_FUNCTION_READONLY_METHOD, k.GetKind().IsBatchMember(): // batches checks those
 		return nil, "", nil
 	case k.GetKind().Method():
 		id = k.Processor
@@ -185,7 +185,7 @@ func (ks *keys) finish() {
 		}
 		if len(c.end.Leader) > 0 {
 			ks.follower(c)
-		} else if ks.sockets[c.end.Socket].GetKeys() != nil && c.end.State == messages.CallState_FINISHED && len(c.starts) == 0 {
+		} else if ks.sockets[c.end.Socket].GetKeys() != nil && c.end.State == messages.CallState_FINISHED && len(c.starts) == 0 && len(c.end.Batch) == 0 {
 			ks.report(PromiseFollowers, "call %s of %s finished without an attempt or a leader", c.id, c.end.Name)
 		}
 	}

@@ -71,7 +71,7 @@ type Problem struct {
 func Stateful(events []Event, seen map[messages.CallID]Observation, final Final) (problems []Problem, caused []messages.CallID) {
 	t := &timeline{final: final, sockets: map[string]*messages.ConfigureSocket{}, calls: map[messages.CallID]*tracked{},
 		children: map[messages.CallID][]*tracked{}, records: recordsOf(events)}
-	checkers := []checker{newJournals(t), newMatches(t), newActors(t, seen), newActorWrites(t), newMarkers(t), newKeys(t), newLimits(t), newItems(t), newEmitted(t), newRunTags(t), newOutages(t)}
+	checkers := []checker{newJournals(t), newMatches(t), newActors(t, seen), newActorWrites(t), newMarkers(t), newKeys(t), newLimits(t), newItems(t), newEmitted(t), newRunTags(t), newOutages(t), newBatches(t)}
 	for _, t.Event = range events {
 		c := t.record()
 		for _, one := range checkers {

@@ -53,6 +53,9 @@ func TestSnoozesStallsAndDeadlinesKeepTheirGuarantees(t *testing.T) {
 }
 
 func (w *statefulWalk) nextScenario() []standin.Action {
+	if w.batches {
+		return standin.BatchScenario(w.rng)
+	}
 	if w.outages {
 		return standin.OutageScenario(w.rng)
 	}

@@ -65,6 +65,7 @@ type statefulWalk struct {
 	now     int64
 	crashes int // the percentage of attempts whose worker dies
 	outages bool
+	batches bool
 	costs   bool // see addCosts
 	sides   []*walkSide
 	clients []*walkClient
@@ -134,6 +135,9 @@ func (w *statefulWalk) configure(s standin.Socket) {
 	m := &messages.ConfigureSocket{Socket: s.Name, Name: s.Name, Processor: s.Processor(), Function: s.Function, Kind: f.Kind, Keys: s.Keys, RunAhead: s.RunsAhead(), SharedLimit: s.Limit}
 	if s.Keys.GetPer() != "" {
 		m.Keys.Position = 1
+	}
+	if s.Keys.GetBatch() > 0 {
+		m.Kind = messages.FunctionKind_FUNCTION_BATCH_MEMBER
 	}
 	if s.Plug != "" {
 		m.Plugs = []*messages.PlugTo{{Plug: "from " + s.Name, Name: "from " + s.Name, Type: s.Plug, Target: standin.Sink, Partition: uint32(w.side(standin.Sink).group)}}

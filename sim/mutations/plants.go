@@ -233,6 +233,7 @@ func mutations() []mutation {
 		{bug: plant.FollowerFiresPlugs, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.CheckpointBeforeItem, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.KeyRecordLeaks, pkg: "sim/checkers", test: statefulWalk},
+		{bug: plant.CancelledMemberShifts, pkg: "sim/checkers", test: "TestEachMemberOfABatchGetsItsOwnOutcome"},
 		{bug: plant.RepairIgnoresCode, pkg: "sim/checkers", test: orderWalk},
 		{bug: plant.KeyIgnoresRepair, pkg: "sim/checkers", test: orderWalk},
 

@@ -40,6 +40,9 @@ func (r *Runner) Run(s *messages.Start) (a Attempt) {
 	if s.Kind.IsStep() {
 		return r.closure(s)
 	}
+	if s.Kind.IsBatch() {
+		return Attempt{End: r.batch(s)}
+	}
 	f, _ := Find(s.Function)
 	if s.Kind != f.Kind {
 		// No checker tolerates a stall with this type.

@@ -60,7 +60,7 @@ func (o *Sender) Resolve(ctx context.Context, group messages.GroupID, c *message
 	}
 	// replace drops everything that the outcome would have started.
 	replace := func(outcome messages.Outcome, why *messages.Failure) error {
-		c.Outcome, c.Failure, c.Result, c.Output, c.Routed, c.Workflow, c.Changes = outcome, why, nil, nil, nil, nil, nil
+		c.Outcome, c.Failure, c.Result, c.Output, c.Routed, c.Members, c.Workflow, c.Changes = outcome, why, nil, nil, nil, nil, nil, nil
 		return nil
 	}
 	var bytes uint64

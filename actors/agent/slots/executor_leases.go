@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/elasticcode/flow/actors/agent/outcomes"
+	"github.com/elasticcode/flow/actors/agent/transfer"
 	"github.com/elasticcode/flow/internal/fault/buggify"
 	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
@@ -164,6 +165,9 @@ func (e *executor) finishOne(c actor.Context, d *contract.Done, awaited time.Dur
 		m := &messages.Complete{
 			Outcome: d.Outcome, Result: d.Result, Workflow: d.Tree, Routed: d.Routed, Output: d.Output, Failure: d.Failure, Log: d.Log, Started: d.Started, Ended: d.Ended,
 			Changes: d.Changes, Progress: d.Progress, SetTags: d.SetTags, Snooze: d.Snooze, Cost: d.Cost,
+		}
+		if l.start.Kind.IsBatch() {
+			transfer.SplitBatch(m)
 		}
 		l.reads.amend(m)
 		limitAnswerTypes(m.Changes)

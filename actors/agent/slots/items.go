@@ -192,7 +192,7 @@ func (t *itemStream) finish(c *messages.Complete) {
 		t.mu.Lock()
 	}
 	if t.problem != nil && c.Outcome != messages.Outcome_CRASH {
-		c.Outcome, c.Result, c.Output, c.Routed, c.Workflow = t.problem.Outcome, nil, nil, nil, nil
+		c.Outcome, c.Result, c.Output, c.Routed, c.Members, c.Workflow = t.problem.Outcome, nil, nil, nil, nil, nil
 		c.Snooze, c.Failure = nil, t.problem.Failure("an item or checkpoint cannot be stored")
 	}
 }

@@ -57,6 +57,9 @@ func (r *loader) workOf(l *lease) work {
 		w.State, w.Checkpoint = l.state, l.checkpoint
 		l.arguments, l.turn, l.state, l.checkpoint = nil, nil, nil, nil
 	}
+	if w.Kind.IsBatch() {
+		w.Kind, w.Arguments = messages.FunctionKind_FUNCTION_PLAIN, transfer.BatchArguments(w.Arguments)
+	}
 	if l.read != nil {
 		l.read.uncount()
 		w.Blobs = nil // a read stores nothing

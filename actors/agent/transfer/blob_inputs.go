@@ -74,6 +74,9 @@ func blobsToFetch(env *messages.Environment, start *messages.Start, a *messages.
 	}
 	for i, value := range a.GetPositional() {
 		p := rest
+		if start.Kind.IsBatch() {
+			i = 0 // each value has the type of the one parameter
+		}
 		if i < len(positional) {
 			p = positional[i]
 		}

@@ -71,6 +71,9 @@ func eachValue(c *messages.Complete, f func(place *[]byte)) {
 	for _, r := range c.Routed {
 		f(&r.Value)
 	}
+	for _, m := range c.Members {
+		f(&m.Result)
+	}
 	for _, r := range c.Changes.GetRequests() {
 		f(&r.Workflow)
 	}

@@ -71,7 +71,7 @@ func (e *AttemptError) Replace(c *messages.Complete) {
 	case c.Changes.GetVersion() != 0 || c.Failure == nil:
 		c.Outcome, c.Failure = e.Outcome, e.Failure("the call's output cannot be stored")
 	}
-	c.Result, c.Output, c.Routed, c.Workflow, c.Changes = nil, nil, nil, nil, nil
+	c.Result, c.Output, c.Routed, c.Members, c.Workflow, c.Changes = nil, nil, nil, nil, nil, nil
 }
 
 // ReplaceIfBlobMissing replaces an outcome if err means that one of its blobs has expired or is lost,

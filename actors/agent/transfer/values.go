@@ -30,6 +30,9 @@ func given(c *messages.Complete) []*[]byte {
 	for _, r := range c.Routed {
 		all = append(all, &r.Value)
 	}
+	for _, m := range c.Members {
+		all = append(all, &m.Result)
+	}
 	return all
 }
 
@@ -92,6 +95,9 @@ func Weight(c *messages.Complete) int {
 	}
 	for _, r := range c.Routed {
 		n += len(r.Name) + len(r.Value)
+	}
+	for _, m := range c.Members {
+		n += memberWeight + len(m.Result) + proto.Size(m.Failure)
 	}
 	if c.Changes != nil {
 		n += proto.Size(c.Changes)

@@ -40,7 +40,7 @@ func CallDocument(c *messages.CallInfo) document.Object {
 		d = append(d, document.Member{Name: "kind", Value: c.Kind.Word()})
 	}
 	for _, m := range [][2]string{{"held", c.Held}, {"not_before", Clock(c.NotBefore)}, {"mailbox_key", c.MailboxKey}, {"shared_limit", c.SharedLimit}, {"limit_key", c.LimitKey},
-		{"deadline_at", Clock(c.DeadlineAt)}, {"leader", c.Leader}, {"stalled", c.Stalled}, {"step_name", c.StepName}} {
+		{"deadline_at", Clock(c.DeadlineAt)}, {"leader", c.Leader}, {"batch", c.Batch}, {"stalled", c.Stalled}, {"step_name", c.StepName}} {
 		if m[1] != "" {
 			d = append(d, document.Member{Name: m[0], Value: m[1]})
 		}

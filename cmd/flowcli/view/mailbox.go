@@ -25,7 +25,7 @@ func MailboxLimits(m *messages.Mailbox) string {
 	return text
 }
 
-var mailboxCauses = map[string]string{"key_limit": "concurrency limit", "key_rate": "rate limit", "debounce": "debouncing", "shared_limit": "shared limit", "turn": "waiting for a slot"}
+var mailboxCauses = map[string]string{"key_limit": "concurrency limit", "key_rate": "rate limit", "debounce": "debouncing", "batch": "filling a batch", "shared_limit": "shared limit", "turn": "waiting for a slot"}
 
 // MailboxStatus describes why a key's calls wait. It returns "" if there is nothing to report.
 func MailboxStatus(m *messages.Mailbox) string {

@@ -46,6 +46,7 @@ type function struct {
 	retired   bool   // it exists only in code that calls are pinned to
 	mayReturn bool   // a retired function accepts calls, because versions switch without a command
 	options   int    // see optionsPosition
+	valueName string // with the setting batch: the parameter for a call's one value, if it can be passed by position
 	saved     string // the document of a saved workflow
 	class     string // for an actor's method, the processor's ID and the class's name
 	readOnly  bool
@@ -217,6 +218,9 @@ func readFunction(view kv.View, socket *messages.Object) (f function) {
 	if f.unchecked = !ok || takesAll(processor, task); !f.unchecked {
 		f.signature = signature{function: socket.GetSocket().GetFunction(), parameters: givenByCaller(model.TaskArguments(view, task.Id))}
 		f.options = optionsPosition(processor.GetProcessor().GetApp(), task.GetTask(), f.signature.parameters)
+		if all := f.signature.parameters; socket.GetSocket().Batch > 0 && len(all) > 0 && all[0].GetArgument().Kind == messages.ArgumentKind_POSITIONAL_OR_KEYWORD {
+			f.valueName = all[0].Name
+		}
 	}
 	return f
 }

@@ -2,6 +2,7 @@ package target
 
 import (
 	"bytes"
+	"encoding/json"
 	"regexp"
 
 	"github.com/elasticcode/flow/internal/api/spread"
@@ -28,8 +29,13 @@ func optionsPosition(app string, task *messages.Task, parameters []*messages.Obj
 }
 
 // SpreadOptions converts an object that is passed for a destructured last parameter into named
-// arguments. JavaScript callers write f(1, {b: 2}), and do not know the signature.
+// arguments. JavaScript callers write f(1, {b: 2}), and do not know the signature. For a function that takes
+// batches, it does the reverse.
 func (t *Socket) SpreadOptions(args *messages.Arguments) {
+	if t.valueName != "" {
+		gatherFields(args, t.valueName)
+		return
+	}
 	n := t.options
 	if n == 0 || len(args.GetPositional()) != n || len(args.Named) > 0 || !bytes.HasPrefix(bytes.TrimSpace(args.Positional[n-1]), []byte("{")) {
 		return
@@ -37,4 +43,18 @@ func (t *Socket) SpreadOptions(args *messages.Arguments) {
 	if object, err := spread.Data(args.Positional[n-1]); err == nil && len(object.Positional) == 0 { // a tagged value is not spread
 		args.Positional, args.Named = args.Positional[:n-1], object.GetNamed()
 	}
+}
+
+// gatherFields converts named arguments into the one value of a call, unless they name its parameter.
+func gatherFields(args *messages.Arguments, parameter string) {
+	if len(args.GetPositional()) > 0 || len(args.GetNamed()) == 0 || len(args.Named) == 1 && args.Named[0].Name == parameter {
+		return
+	}
+	object := []byte("{")
+	for _, field := range args.Named {
+		name, _ := json.Marshal(field.Name) // a string always has a JSON form
+		object = append(append(append(append(object, name...), ':'), field.Value...), ',')
+	}
+	object[len(object)-1] = '}'
+	args.Positional, args.Named = [][]byte{object}, nil
 }

@@ -61,3 +61,14 @@ func typesOf(annotation string) (types []string) {
 }
 
 func hasOperator(annotation string) bool { return len(pydef.AnyLanguage.Operands(annotation)) > 1 }
+
+// elementOf returns the annotation of one element of a batch, or "" if it is unknown. Each caller passes one.
+func elementOf(annotation string) string {
+	if len(annotation) > maxAnnotation {
+		return ""
+	}
+	if all := pydef.AnyLanguage.Operands(annotation); len(all) == 1 && len(all[0].Arguments) == 1 && all[0].Members() == nil {
+		return all[0].Arguments[0]
+	}
+	return ""
+}

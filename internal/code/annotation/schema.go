@@ -3,6 +3,7 @@ package annotation
 import (
 	"encoding/json"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/elasticcode/flow/internal/code/pydef"
@@ -33,8 +34,11 @@ func Describe(f *messages.Function) {
 		Required   []string           `json:"required,omitempty"`
 		Additional bool               `json:"additionalProperties"`
 	}{Type: "object", Properties: map[string]*schema{}}
-	descriptions := parameterDocs(f.Doc)
+	descriptions, isBatch := parameterDocs(f.Doc), slices.ContainsFunc(f.Settings, func(s *messages.Setting) bool { return s.Name == messages.BatchSetting })
 	for _, p := range f.Parameters {
+		if isBatch && p.Kind <= messages.ArgumentKind_POSITIONAL_OR_KEYWORD {
+			p.Type = elementOf(p.Type)
+		}
 		choices := enumOf(p.Type)
 		p.Type = Type(p.Type, p.DefaultText)
 		if p.Kind == messages.ArgumentKind_VAR_KEYWORD || p.Kind == messages.ArgumentKind_VAR_POSITIONAL {

@@ -156,6 +156,8 @@ const (
 	FollowerFiresPlugs   Bug = "follower-fires-plugs"    // a follower fires its socket's plugs
 	CheckpointBeforeItem Bug = "checkpoint-before-item"  // a checkpoint commits without the item that follows it
 	KeyRecordLeaks       Bug = "key-record-leaks"        // an idle key keeps its record
+
+	CancelledMemberShifts Bug = "cancelled-member-shifts" // a cancelled member shifts the results of the others in its batch
 )
 
 // Bugs in what the shards of a processor share.

@@ -107,6 +107,10 @@ func (c *change) RaiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 		connectors.ConfigureWorkflows(c)
 	}
 	for _, socket := range store.All(c, messages.Kind_KIND_SOCKET) {
+		if m.Level >= messages.Level080 && mailboxes.FollowBatch(c, socket.GetSocket()) {
+			c.Save(socket)
+			c.ConfigureSocket(socket)
+		}
 		if mailboxes.UsesDurable(socket.GetSocket()) && m.Level >= messages.LevelDurable || storage.KeepBytes(c, socket.GetSocket()) != 0 || // stored and ignored until now
 			socket.GetSocket().Alone && m.Level >= messages.LevelConcurrency || mailboxes.UsesStalls(socket) && mailboxes.HasStalls(c) || IsWebhook(c, socket) ||
 			mailboxes.DebouncesSerially(c, socket.GetSocket()) ||

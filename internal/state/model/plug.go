@@ -85,8 +85,10 @@ func (c *change) checkPlugArgument(op string, o, target *messages.Object) *messa
 	refused := func(format string, args ...any) *messages.Error {
 		return messages.Errorf(messages.Invalid, op, o.Name, "the destination function %s (socket %s) %s", function, target.Name, stable.Sprintf(format, args...))
 	}
-	switch {
-	case p.Argument == "" && byPlace, p.Argument != "" && (anyName || slices.Contains(names, p.Argument)):
+	switch isBatch := target.GetSocket().Batch > 0; {
+	case isBatch && p.Argument != "":
+		return refused("has the setting batch, which cannot be combined with a gate").WithHint("leave the plug's argument empty")
+	case isBatch, p.Argument == "" && byPlace, p.Argument != "" && (anyName || slices.Contains(names, p.Argument)):
 		return nil
 	case len(names) == 0 && !anyName && !byPlace:
 		return refused("takes no arguments, but a plug delivers one").WithHint("connect the plug to a function that takes an argument")

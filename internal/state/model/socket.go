@@ -41,6 +41,7 @@ func (c *change) CheckNewSocket(op string, o *messages.Object) *messages.Error {
 		s.Kind = task.GetTask().Kind
 		classes.InheritExpiry(c, o)
 	}
+	mailboxes.FollowBatch(c, s)
 	if refusal := c.checkSocket(op, o); refusal != nil {
 		return refusal
 	}

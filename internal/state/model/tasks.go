@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/model/classes"
 	"github.com/elasticcode/flow/internal/state/model/deployed"
+	"github.com/elasticcode/flow/internal/state/model/mailboxes"
 	"github.com/elasticcode/flow/internal/state/model/rollouts"
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
@@ -42,6 +43,9 @@ func (c *change) CheckFunctions(op string, processor *messages.Object, functions
 	if plugs := c.plugsWithout(processor, functions); len(plugs) > 0 {
 		return messages.Errorf(messages.Conflict, op, processor.Name, "%s", storedtext.ArgumentsInUse.At(FeatureLevel(c), store.Listed(store.NamesOf(plugs)))).
 			WithHint("delete these plugs first, or update their arguments")
+	}
+	if refusal := mailboxes.CheckBatches(c, op, processor, functions); refusal != nil {
+		return refusal
 	}
 	if refusal := shards.CheckFunctions(c, op, processor, functions); refusal != nil {
 		return refusal

@@ -178,6 +178,9 @@ func startable(k *socket.Socket) uint64 {
 	// A key offers only its next call, and no counter has the calls behind it. So this is an estimate.
 	waiting, _ := k.Backlog()
 	waiting -= min(waiting, k.Woken.Calls)
+	if size := uint64(k.Config.Keys.GetBatch()); size > 0 {
+		waiting = max(k.Ready.Calls, waiting/size)
+	}
 	if each := (&keyed.Key{Scope: k.Number}).Limit(k.Config.Keys); each > 0 {
 		return min(waiting, k.Box.Calls+k.Ready.Calls*each)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/actorindex"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
@@ -131,6 +132,11 @@ func configureSocket(ctx *apply.Context, c *messages.ConfigureSocket) (*messages
 	}
 	gates.Reconcile(ctx, k, ctx.MaxWork())
 	ctx.Settle(k)
+	if !proto.Equal(before.GetRetention(), c.Retention) {
+		if _, ok := ctx.Socket(messages.BatchSocket(k.ID)); ok {
+			retention.SweepAt(ctx, batches.Socket(ctx, k), ctx.Now)
+		}
+	}
 	if steps, ok := ctx.Socket(messages.StepSocket(k.ID)); ok && steps.Stage != socket.Removed {
 		return configureSocket(ctx, durable.StepConfig(c))
 	}

@@ -177,7 +177,7 @@ func (l *listing) selectSteps(q *messages.ListCallsRequest) {
 	}
 	all, selected := socket.All(l.view), []*socket.Socket{}
 	for _, k := range all {
-		if k.Config.Kind.IsStep() == steps && (q.Name == "" || k.Config.Name == q.Name) && (q.Socket == "" || k.ID == messages.StepSocket(q.Socket)) {
+		if k.Config.Kind.IsStep() == steps && (q.Name == "" || k.CallName() == q.Name) && (q.Socket == "" || k.ID == messages.StepSocket(q.Socket)) {
 			selected = append(selected, k)
 		}
 	}

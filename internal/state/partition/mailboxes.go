@@ -149,6 +149,8 @@ func (w *waits) keyBlocks(k *socket.Socket, rec *call.Record, why *messages.Expl
 		because(why, reason, "%s is rate limited to %s; next start in %s", subject, key.RateText(rules), apply.DurationText(until-w.now))
 	case keyed.Debounced:
 		because(why, reason, "%s is debounced; starts in %s unless another call arrives", subject, apply.DurationText(until-w.now))
+	case keyed.Filling:
+		because(why, reason, "its batch has %d of %d calls; starts when it is full, or in %s", key.Waiting, rules.Batch, apply.DurationText(until-w.now))
 	case keyed.AtLimit:
 		if len(key.Holders) > 0 {
 			why.Behind = idAt(w.view, key.Holders[0])

@@ -161,7 +161,7 @@ func (l *listing) sockets() []*socket.Socket {
 func socketsNamed(view kv.View, name string) []*socket.Socket {
 	named := []*socket.Socket{}
 	for _, k := range socket.All(view) {
-		if k.Config.Name == name && k.Stage != socket.Workflow && !k.Config.Kind.IsStep() {
+		if k.CallName() == name && k.Stage != socket.Workflow && !k.Config.Kind.IsStep() {
 			named = append(named, k)
 		}
 	}

@@ -239,7 +239,7 @@ func (w *waits) noWorker(p *processor.Processor, alone bool) string {
 func (w *waits) running(rec *call.Record) *messages.Explanation {
 	why := &messages.Explanation{Since: waitsSince(rec), Node: rec.Node, Attempt: rec.Attempt}
 	l, ok := slot.Load(w.view, slot.Name{Session: rec.Session, Slot: rec.Slot})
-	if ok && !l.IsWide() && len(l.Leases) > 0 && l.Leases[0].Seq != rec.Seq {
+	if ok && !l.IsWide() && len(l.Leases) > 0 && l.Leases[0].Seq != cmp.Or(rec.BatchSeq, rec.Seq) {
 		why.Behind = l.Leases[0].Call.String()
 		return because(why, Leased, "behind another call on node %s", rec.Node)
 	}

@@ -3,6 +3,7 @@ package scenario
 import (
 	"bytes"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -17,6 +18,8 @@ const endUsage = " [late=ATTEMPT] [FIELD=VALUE...]"
 var attemptCommands = []command{
 	{Usage: "finish CALL [result=VALUE]" + endUsage, Clauses: changeClauses, Run: ending(messages.Outcome_OK, ""),
 		Help: "Returns from the running attempt, or from an earlier one that is late. The fields are those of Complete."},
+	{Usage: "finish-batch CALL results=VALUES" + endUsage, Run: ending(messages.Outcome_OK, ""),
+		Help: "Returns a result for each member of a batch. The value !TYPE is an error."},
 	{Usage: "fail CALL [error=TYPE] [message=TEXT]" + endUsage, Run: ending(messages.Outcome_EXCEPTION, "Error"),
 		Help: "Raises an exception."},
 	{Usage: "time-out CALL" + endUsage, Help: "Stops the attempt at its time limit.", Run: ending(messages.Outcome_TIMEOUT, "timeout")},
@@ -82,7 +85,9 @@ func ending(outcome messages.Outcome, failure string) func(*world, *script.Line)
 	return func(w *world, l *script.Line) {
 		start := w.attempt(l)
 		c := &messages.Complete{Session: start.Session, Slot: start.Slot, Call: start.Call, Attempt: start.Attempt, Outcome: outcome}
-		if outcome == messages.Outcome_OK {
+		if l.Name == "finish-batch" {
+			c.Members = memberOutcomes(l.List("results"))
+		} else if outcome == messages.Outcome_OK {
 			c.Result = jsonValue(l.Text("result", "null"))
 		}
 		if failure != "" {
@@ -100,4 +105,15 @@ func ending(outcome messages.Outcome, failure string) func(*world, *script.Line)
 			w.printf("%s: its claim of the next turn is refused", l.Words[0])
 		}
 	}
+}
+
+func memberOutcomes(results []string) (all []*messages.MemberOutcome) {
+	for _, text := range results {
+		m := &messages.MemberOutcome{Outcome: messages.Outcome_OK, Result: jsonValue(text)}
+		if kind, failed := strings.CutPrefix(text, "!"); failed {
+			m = &messages.MemberOutcome{Outcome: messages.Outcome_EXCEPTION, Failure: &messages.Failure{Type: kind, Message: "its own message"}}
+		}
+		all = append(all, m)
+	}
+	return all
 }

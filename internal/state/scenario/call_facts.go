@@ -25,7 +25,13 @@ func (w *world) calls() (all []*messages.Call) {
 
 // callFacts describes each call. A call that the scenario has not named starts with its function and arguments.
 func callFacts(w *world) (facts []fact) {
-	for _, c := range slices.DeleteFunc(w.calls(), isStoredAnswer) {
+	all := slices.DeleteFunc(w.calls(), isStoredAnswer)
+	for _, c := range all {
+		if c.Kind.IsBatch() {
+			w.names.of(c) // its members refer to it
+		}
+	}
+	for _, c := range all {
 		id := messages.CallIDFrom(c.Id)
 		_, named := w.names.byID[id]
 		f := fact{subject: w.names.of(c), text: w.describeCall(c)}
@@ -66,6 +72,9 @@ func (w *world) describeCall(c *messages.Call) string {
 
 // describeAttempt returns where a call runs, and what its worker has received.
 func (w *world) describeAttempt(c *messages.Call) []string {
+	if c.BatchSeq != 0 {
+		return []string{"running in " + w.withNames(messages.CallIDFrom(c.Batch).String()), fmt.Sprint("attempt ", c.Attempt)}
+	}
 	start := w.latestStart(w.names.of(c))
 	parts := []string{"running on " + c.Node, fmt.Sprint("attempt ", c.Attempt)}
 	if turn := start.GetTurn(); turn != nil && turn.Step == nil {

@@ -31,7 +31,7 @@ var deployCommands = []command{
 	{Usage: "deploy PROCESSOR [commit=NAME] [building] [broken] [accept-changes] [stall-changes] [unaffected] [SETTING=VALUE...]", Run: deploy,
 		Help: "Deploys an app with 4 slots, or its next commit (c1, c2, ...). Without clauses, the commit declares what the last one did. With unaffected, the search for misread values finds none.",
 		Clauses: []script.Clause{
-			{Usage: "task NAME" + functionUsage, Help: "A function with the socket PROCESSOR.NAME. Without params, it takes any arguments. enum has the members of its last one."},
+			{Usage: "task NAME [batch=N]" + functionUsage, Help: "A function with the socket PROCESSOR.NAME. Without params, it takes any arguments. enum has the members of its last one."},
 			{Usage: "webhook NAME" + functionUsage, Help: "A function that receives HTTP requests."},
 			{Usage: "generator NAME" + functionUsage, Help: "A generator."},
 			{Usage: "durable NAME" + functionUsage, Help: "A durable function."},
@@ -137,6 +137,9 @@ func (w *world) manifest(l *script.Line) *messages.Manifest {
 		if clause.Name == "webhook" {
 			f.Webhook = &messages.Webhook{}
 		}
+		if clause.Name == "task" && clause.Has("batch") {
+			f.Settings = []*messages.Setting{{Name: messages.BatchSetting, Value: clause.Text("batch", "")}}
+		}
 		m.Functions = append(m.Functions, f)
 		describeEnum(f, clause)
 	}
@@ -146,7 +149,7 @@ func (w *world) manifest(l *script.Line) *messages.Manifest {
 		}
 		text, err := json.Marshal(limits)
 		script.Check(err)
-		m.Functions[0].Settings = []*messages.Setting{{Name: "limits", Value: string(text)}}
+		m.Functions[0].Settings = append(m.Functions[0].Settings, &messages.Setting{Name: "limits", Value: string(text)})
 	}
 	return m
 }

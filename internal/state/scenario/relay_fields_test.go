@@ -27,12 +27,12 @@ var relayRules = map[relayRule]string{
 	carried: "socket name owner size tracking parent taskparent flowparent trace step replaces hops priority policy tags run_tags arguments mailbox_key",
 	lost:    "plug routing_key tick catch_up",
 	own: `id received seq content relay_of asked blocking kind not_before deadline_at scope shares_deadline hides_tags keyed_by_run_tags
-		lastupdated events state large held leader waiting cause awaits input max_retries written`,
+		lastupdated events state large held leader waiting cause awaits input max_retries written batch_limit`,
 	later: `paused permit retry_at ticket group needed_version unprepared_on shared_limit limit_key limit_queue started session slot commit node
 		attempt affinity charge after limit_attempt run_ahead appended left_home turn_offered claim_refused cost_ignored has_log has_artifacts
 		items set_tags progress workflow tries crashes lost snoozes last_error stalled misfit misfit_tag tried_version stalls method_missing
 		overdue has_result has_output finished error resolve_key seen_state seen_entries retained_bytes result output log artifacts
-		joined rerun again repaired_as paused_by_parent`,
+		joined rerun again repaired_as paused_by_parent batch batch_seq leased_batch`,
 	excluded: "parents arrivals reminder same_commit plugs_of",
 }
 

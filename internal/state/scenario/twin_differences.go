@@ -19,7 +19,8 @@ var explanations = map[string]func(*mismatch) bool{
 	"keys": func(m *mismatch) bool {
 		return m.twin.twin.reusedKey && matches(m.missing, `^refused: |already accepted`)
 	},
-	"batches": func(m *mismatch) bool { return matches(m.extra, `^refused: .*cannot form a batch`) },
+	"batches":        func(m *mismatch) bool { return matches(m.extra, `^refused: .*cannot form a batch`) },
+	"filling": func(m *mismatch) bool { return m.hasAny(`/batches#|its batch has`) && m.twin.hasSpreadBatches() },
 	"settings": func(m *mismatch) bool {
 		return matches(m.extra, `^refused: .*(each shard needs a slot|both shards and a rate limit)`)
 	},
@@ -86,6 +87,15 @@ func partitionOf(c *messages.Call) messages.GroupID { return messages.CallIDFrom
 func (w *world) hasOpenCallsInTwoShards() bool {
 	open := slices.DeleteFunc(w.calls(), func(c *messages.Call) bool { return c.State == messages.CallState_FINISHED })
 	return slices.ContainsFunc(open, func(c *messages.Call) bool { return partitionOf(c) != partitionOf(open[0]) })
+}
+
+// hasSpreadBatches reports whether a function with batch and without per has calls in two shards.
+func (w *world) hasSpreadBatches() bool {
+	members := slices.DeleteFunc(w.calls(), func(c *messages.Call) bool {
+		o, _ := model.Get(w.model(), messages.Kind_KIND_SOCKET, c.Socket)
+		return !c.Kind.IsBatchMember() || o.GetSocket().GetPer() != ""
+	})
+	return slices.ContainsFunc(members, func(c *messages.Call) bool { return partitionOf(c) != partitionOf(members[0]) })
 }
 
 // hasEscapedCalls reports whether a socket at home has open calls in another shard.

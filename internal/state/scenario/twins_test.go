@@ -38,6 +38,7 @@ var examples = map[string]example{
 	"retention": {0, `deploy shop partition=1; task resize keep_calls=1; submit resize as=(f, i); finish f; finish i; advance 24h`},
 	"keys":      {0, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; submit Cart.add as=a args=ann`},
 	"batches":   {0, `deploy shop partition=1; method Cart.add; submit-batch Cart.add as=(a, b) args=ben`},
+	"filling":   {0, `deploy shop partition=1; task index batch=2; submit index as=(f, i) args=1`},
 	"settings":  {0, `deploy shop partition=1; task resize; update processor shop concurrency=2`},
 	"escapes":   {0, `deploy shop partition=1; task resize; submit resize as=i delay=1s; submit resize as=f delay=1s; update socket resize ordered; advance 2s`},
 	"reminders": {3, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; finish a; state {"n":1}; remind add after=1h; advance 1s`},

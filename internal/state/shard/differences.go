@@ -31,6 +31,8 @@ var Differences = []Difference{
 		Text: "Its former and its new owner each apply priorities, `max_waiting` and the rate of retries to their own calls."},
 	{Name: "batches", Subject: "Batches for actors or mailbox keys",
 		Text: "The API method `Tasks/SubmitBatch` fails with `INVALID` if they are spread. The SDKs then send the calls one by one."},
+	{Name: "filling", Subject: "The setting [`batch`](../guides/batches.md)",
+		Text: "Without `per`, each shard fills its own batches. The retries that a moving key leaves behind run alone, and do not count toward its limits."},
 	{Name: "settings", Subject: "`-w`, `concurrency` and the processor's `--rate-limit`",
 		Text: "Flow refuses a limit below the number of shards, and a rate limit for the whole processor."},
 	{Name: "escapes", Subject: "A new [setting that needs one shard](#add-a-setting-that-needs-one-shard)",

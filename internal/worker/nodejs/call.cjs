@@ -6,6 +6,7 @@ const { Retry, Snooze } = require('elasticcode');
 const { BadResult, encode } = require('elasticcode/lib/values.cjs');
 const { Workflow } = require('elasticcode/lib/workflow.cjs');
 const pipe = require('./pipe.cjs');
+const { Members } = require('./batches.cjs');
 const { bounded, details, failure } = require('./failures.cjs');
 const { NOTHING } = require('./module.cjs');
 const { Log } = require('./printing.cjs');
@@ -179,7 +180,8 @@ class Call {
     try {
       if (value instanceof Workflow) return this.workflow(value.document);
       const outgoing = this.runner.blobs.outgoing(this, Boolean(this.origin.execution));
-      const result = encode(value, 'result', most, outgoing);
+      const result = value instanceof Members ? value.encode(this.name, (each) => encode(each, 'result', most, outgoing)) : encode(value, 'result', most, outgoing);
+      if (value instanceof Members && Buffer.byteLength(result) > most) throw new BadResult(`the results of the batch are too large (limit ${most} bytes of JSON)`);
       if (routed === NOTHING) return this.answer(pipe.OK, result, []);
       const [plugs, output] = ['plugs', 'output'].map((name) => Buffer.from(Object.keys(routed[name] ?? {}).length ? encode(routed[name], name, most, outgoing) : ''));
       const all = Buffer.byteLength(result) + plugs.length + output.length;

@@ -76,6 +76,7 @@ class Declared {
     this.parameters = kind === 'webhook' ? ['request'] : own.parameters;
     /** Those of the positional parameters. */
     this.names = [...(method ? ['actor_id'] : []), ...(this.parameters ?? [])];
+    this.batch = own.batch !== undefined && own.batch !== null;
     this.isPure = own.pure === true;
     this.isDurable = (method ? own.kind : kind) === 'durable';
     this.settings = [...settingsOf(kind, members), ...(method ? settingsOf('method', own) : [])];

@@ -3,14 +3,15 @@
 
 const { pathToFileURL } = require('node:url');
 const { registry } = require('elasticcode/lib/registry.cjs');
+const { MARKER, Members, asBatch } = require('./batches.cjs');
 const { badArguments } = require('./failures.cjs');
 const { prepare } = require('./loader.cjs');
 const { NOTHING, ROUTES, isEmpty } = require('./routes.cjs');
 
 /**
  * A function's parsed parameters: positional names, the names in a destructured last parameter such as `{one, two}`,
- * whether it has a rest parameter, which are declared as strings, and whether the function is a webhook.
- * @typedef {{positional: string[], named: string[], rest: boolean, strings?: string[], webhook?: boolean}} Signature
+ * whether it has a rest parameter, which are declared as strings, and whether the function is a webhook or takes batches.
+ * @typedef {{positional: string[], named: string[], rest: boolean, strings?: string[], webhook?: boolean, batch?: boolean}} Signature
  */
 
 /** Source code that replaces a function. @typedef {{function: string, code: string}} Override */
@@ -95,6 +96,7 @@ class Module {
   find(name) {
     const [found, holder] = this.lookUp(name);
     const declared = this.declared.get(name);
+    if ((declared ?? this.signatures[name])?.batch) return [asBatch(found, declared?.input && declared.checked((/** @type {unknown} */ value) => value)), holder];
     return [(declared ?? this.signatures[name])?.webhook ? require('./webhook.cjs').asWebhook(found) : (declared?.checked(found) ?? found), holder];
   }
 
@@ -140,6 +142,7 @@ class Module {
    */
   bind(name, values, asText) {
     const declared = this.declared.get(name);
+    if ((declared ?? this.signatures[name])?.batch && values.at(-1)[MARKER]) return { values: [new Members(values.slice(0, -1))], routed: NOTHING };
     if (declared) return declared.bind(values);
     let named = values.pop();
     const signature = this.signatures[name] ?? { positional: name.includes('.') ? ['actor_id'] : [], named: [], rest: true };

@@ -143,10 +143,11 @@ type Signature struct {
 	Rest       bool     `json:"rest"`
 	Strings    []string `json:"strings,omitempty"` // declared as strings
 	Webhook    bool     `json:"webhook,omitempty"`
+	Batch      bool     `json:"batch,omitempty"`
 }
 
 func signatureOf(f *messages.Function) Signature {
-	s := Signature{Positional: []string{}, Named: []string{}, Webhook: f.GetWebhook() != nil}
+	s := Signature{Positional: []string{}, Named: []string{}, Webhook: f.GetWebhook() != nil, Batch: messages.BatchSize(f.GetSettings()) > 0}
 	for _, p := range f.GetParameters() {
 		if t := p.GetType(); t == "string" || t == "string null" || t == "null string" {
 			s.Strings = append(s.Strings, p.GetName())

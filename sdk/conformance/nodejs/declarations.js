@@ -26,6 +26,9 @@ const TASKS = {
   spend_unestimated: { retries: 0, sharedLimit: "tokens" },
   check_cost: { retries: 0, sharedLimit: "tokens" },
   read_retry_after: {},
+  tally: { batch: 4, per: "tenant", maxWait: "1h", retries: 0 },
+  retried_tally: { batch: 4, per: "tenant", maxWait: "1h", retries: 2, retryDelay: "1s" },
+  gather: { batch: 2 },
 };
 
 const DURABLES = { saga: { afterRetries: "stall" }, paced: { sharedLimit: "hourly" }, spend_in_steps: { sharedLimit: "tokens", cost: 60 } };

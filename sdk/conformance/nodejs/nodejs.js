@@ -676,7 +676,33 @@ export function read_retry_after(responses) {
   return responses.map((headers) => retryAfter(new Headers(headers), "7s"));
 }
 
+/** @task batch=4 per=tenant maxWait=1h retries=0 @param {{n: number, does?: string}[]} entries */
+export function tally(entries) {
+  if (entries.some(({ does }) => does === "raise")) throw new Declined("declined");
+  const numbers = entries.map(({ n }) => n).join();
+  return entries.filter(({ does }) => does !== "omit").map(({ n, does }) => (does === "decline" ? new Declined("declined") : `${n} in ${numbers}`));
+}
+
+/** @task batch=4 per=tenant maxWait=1h retries=2 retryDelay=1s @param {{n: number, does?: string}[]} entries */
+export async function retried_tally(entries) {
+  return tally(entries);
+}
+
+/** @task batch=2 @param {string[]} logs */
+export function gather(logs) {
+  for (const log of logs) appendFileSync(log, "collected\n");
+}
+
+export const count_batch = task({
+  name: "nodejs.count_batch", batch: 3, maxWait: "1h", retries: 0,
+  input: { "~standard": { version: 1, vendor: "suite", validate: (value) => (Number.isInteger(value) ? { value } : { issues: [{ message: "expected an integer" }] }) } },
+  run: (numbers) => numbers.map((n) => (n === 0 && !thisCall().snoozes ? new Snooze({ after: "1m" }) : 10 * n + numbers.length)),
+});
+
 export const invalid = {
+  "batch with cache": () => task({ name: "nodejs.invalid", batch: 2, cache: "1h", run: gather }),
+  "batch too large": () => task({ name: "nodejs.invalid", batch: 1001, run: gather }),
+  "batch with debounce": () => task({ name: "nodejs.invalid", batch: 2, debounce: "1s", run: gather }),
   "negative cost": () => task({ name: "nodejs.invalid", cost: -1, run: hold }),
   "invalid cost rate": () => new Limit({ name: "extra", costRate: "1.5/s" }),
   "undeclared limit": () => task({ name: "nodejs.invalid", sharedLimit: "missing", run: hold }),

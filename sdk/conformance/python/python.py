@@ -813,3 +813,31 @@ async def check_step_cost(cost: Any) -> str:
 def read_retry_after(responses: list[dict[str, str]]) -> list[float]:
     delays = [retry_after(headers, "7s") for headers in responses]
     return [int(delay) if delay.is_integer() else delay for delay in delays]  # as the other languages encode them
+
+
+def _tally(entries: list[dict[str, Any]]) -> list[Any]:
+    if any(entry.get("does") == "raise" for entry in entries):
+        raise Declined
+    numbers = ",".join(str(entry["n"]) for entry in entries)
+    return [Declined() if entry.get("does") == "decline" else f"{entry['n']} in {numbers}" for entry in entries if entry.get("does") != "omit"]
+
+
+@task(batch=4, per="tenant", max_wait="1h", retries=0)
+def tally(entries: list[dict[str, Any]]) -> list[str | Exception]:
+    return _tally(entries)
+
+
+@task(batch=4, per="tenant", max_wait="1h", retries=2, retry_delay="1s")
+async def retried_tally(entries: list[dict[str, Any]]) -> list[str | Exception]:
+    return _tally(entries)
+
+
+@task(batch=3, max_wait="1h", retries=0, cache="1h" if RELEASE == "batch with cache" else None)
+def count_batch(numbers: list[int]) -> list[int | Exception]:
+    return [Snooze(after="1m") if n == 0 and not this_call().snoozes else 10 * n + len(numbers) for n in numbers]
+
+
+@task(batch=1001 if RELEASE == "batch too large" else 2, debounce="1s" if RELEASE == "batch with debounce" else None)
+def gather(logs: list[str]) -> None:
+    for log in logs:
+        _write(log, "collected")

@@ -86,6 +86,7 @@ type function struct {
 	inherited      int              // the number of options at the start that come from ForAll
 	in, out, state reflect.Type     // state is nil unless it is a method
 	fields         []schema.Field   // of a struct input
+	isBatch        bool             // run takes a []any of inputs, and returns a []Result[any]
 	middleware     []Middleware     // outermost first
 	writes         atomic.Uint64    // the calls that have changed a state
 	reuses         atomic.Uint64    // the calls that have found a cached instance

@@ -129,6 +129,9 @@ func (a app) describe(f *function) object {
 	}
 	if len(f.fields) == 0 && f.in != reflect.TypeFor[None]() {
 		add(inputParameter, "POSITIONAL_OR_KEYWORD", "", f.in)
+		if last := parameters[len(parameters)-1]; f.isBatch { // a node expects the function's own annotation
+			last["type"] = fmt.Sprintf("list[%s]", last["type"])
+		}
 	}
 	described := object{"name": f.name, "kind": "FUNCTION_" + strings.ToUpper(f.kind), "edition": edition, "parameters": parameters, "settings": a.settings(f),
 		"inputSchema": string(mustMarshal(object{"properties": properties, "x-returns": schema.Of(f.out)}))}

@@ -157,7 +157,8 @@ func Debounce(d time.Duration) Option {
 }
 
 // MaxWait sets max_wait: maximum time that [Debounce] can delay a call while newer calls keep
-// arriving; 0 means no limit.
+// arriving; 0 means no limit. With batch, how long a call waits for its batch to fill (default
+// 100ms).
 //
 // It applies to [HandleTask], [HandleDurable].
 func MaxWait(d time.Duration) Option {

@@ -218,6 +218,8 @@ func (r *runner) dispatch(a *attempt) wire.Response {
 		return r.runDurable(a, f)
 	case f.state != nil:
 		return r.runMethod(a, f)
+	case f.isBatch:
+		return responseOf(f.runBatch(a))
 	}
 	in, err := f.input(a, a.call.Arguments)
 	if err != nil {

@@ -41,7 +41,7 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 	}
 	for _, f := range functions {
 		f.options, f.inherited = slices.Concat(shared, f.options), len(shared)
-		f.fields, f.middleware = schema.Fields(f.in), middlewareOf(f)
+		f.fields, f.middleware, f.isBatch = schema.Fields(f.in), middlewareOf(f), f.has("batch")
 	}
 	return functions, errors.Join(attachLifecycles(functions, lifecycles), attachLimits(functions, limits), attachConversions(functions))
 }

@@ -105,6 +105,9 @@ if TYPE_CHECKING:
         @overload
         def __call__(self, function: Callable[P, R], /) -> Task[P, R, R]: ...
 
+    class _BatchDecorator(Protocol):
+        def __call__(self, function: Callable[[list[T]], R], /) -> Task[[T], R, Any]: ...
+
 
 # The methods of a task, and the methods of Socket that they call.
 _METHODS = {"delay": "enqueue", **{name: name for name in ("enqueue", "aenqueue", "submit", "options", "step", "map", "answer", "refuse")}}
@@ -128,6 +131,8 @@ def task(function: Callable[P, Tree[R]], /, **settings: Unpack[_Settings]) -> Ta
 def task(function: Callable[P, R], /, **settings: Unpack[_Settings]) -> Task[P, R, R]: ...
 @overload
 def task(*, name: str | None = None, convert: bool = False, binary: bool = False, pure: bool = False, **settings: Unpack[TaskSettings]) -> _Decorator: ...
+@overload
+def task(*, batch: int, name: str | None = None, pure: bool = False, **settings: Unpack[TaskSettings]) -> _BatchDecorator: ...
 def task(function: Any = None, /, *, convert: bool = False, binary: bool = False, pure: bool = False, **settings: Any) -> Any:
     """A decorator that configures a function's socket. It accepts the settings that the settings reference marks with
     `@task`, such as `retries`, `time_limit`, `rate_limit` and `cron`.
@@ -142,13 +147,17 @@ def task(function: Any = None, /, *, convert: bool = False, binary: bool = False
     `options`, `step`, `map`, `answer` and `refuse`. Arguments and results arrive as the types that the function
     declares.
 
+    With `batch=N`, each caller passes one value, and the function receives a list of up to N. It returns a list with a
+    result or an exception for each value, or None. `max_wait` limits how long a batch fills, and `per` names a field of
+    the value that its members share.
+
     `pure=True` promises that the function has no side effects. `flowcli check` and `flowcli reproduce` then run it on
     your machine without asking. It changes nothing on a node.
 
     `convert` and `binary` have an effect only in [edition 1](editions.md#edition-1). There, `convert=True` converts the
     arguments to their annotated types, and `binary=True` sends the arrays and tables in the result as blobs.
     """
-    _settings.check("task", settings, TASK, ("binary", "convert", "name", "pure"))
+    _settings.check("task", settings, TASK, ("batch", "binary", "convert", "name", "pure"))
 
     def mark(function: Any) -> Any:
         if isinstance(function, type):

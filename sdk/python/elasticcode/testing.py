@@ -32,7 +32,7 @@ from ._calls import _reads
 from ._durable._topics import topic
 from ._renames import as_attributes
 from ._results._events import name_of, outgoing
-from ._testing import _answers, _attempts, _check, _faults, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
+from ._testing import _answers, _attempts, _batches, _check, _faults, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
 from ._testing._event_loop import shared_loop
 from ._testing._failures import Stalled, refused
 from ._testing._local_calls import Scheduler, kind_of
@@ -227,6 +227,10 @@ def _run(scheduler: Scheduler, call: LocalCall) -> None:
         _turns.run_turn(scheduler, call)
     elif isinstance(call.function, Method):
         _attempts.run_method(scheduler, call)
+    elif call.members:
+        _batches.run(scheduler, call)
+    elif scheduler.settings.get(call.socket, {}).get("batch"):
+        _batches.fill(scheduler, call)
     elif call.document is None:
         _attempts.run_function(scheduler, call)
     if call.document is not None and call.outcome is None:

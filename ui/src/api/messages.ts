@@ -236,6 +236,7 @@ export interface CallInfo {
   runTags?: string[];
   setTags?: string[];
   outputSize?: string;
+  batch?: string;
 }
 
 export interface Failure {
@@ -302,7 +303,7 @@ export interface Progress {
   data?: string;
 }
 
-export type FunctionKind = "FUNCTION_PLAIN" | "FUNCTION_GENERATOR" | "FUNCTION_DURABLE" | "FUNCTION_METHOD" | "FUNCTION_READONLY_METHOD" | "FUNCTION_DURABLE_METHOD" | "FUNCTION_STEP";
+export type FunctionKind = "FUNCTION_PLAIN" | "FUNCTION_GENERATOR" | "FUNCTION_DURABLE" | "FUNCTION_METHOD" | "FUNCTION_READONLY_METHOD" | "FUNCTION_DURABLE_METHOD" | "FUNCTION_STEP" | "FUNCTION_BATCH_MEMBER" | "FUNCTION_BATCH";
 
 export interface SubmitResponse {
   id?: string;
@@ -1166,6 +1167,7 @@ export interface Socket {
   cache?: string;
   expire?: string;
   kind?: FunctionKind;
+  batch?: number;
   keepBytes?: string;
   runAhead?: boolean;
   sharedLimit?: string;

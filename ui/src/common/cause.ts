@@ -2,7 +2,7 @@
 const labels: Record<string, string> = {
   gate: "missing input", retry: "retrying", rate_limited: "rate limited", processor_deleted: "no processor", build_failed: "build failed",
   building: "building", paused: "paused", socket_paused: "paused", stopped: "stopped", blocked: "backpressure", no_worker: "no worker", no_cpu: "no CPU", no_resource: "no free resource", no_slot: "no free slot", host_gone: "no node",
-  ordered: "in order", turn: "queued", running: "running", leased: "starting", starting: "starting", no_leader: "no quorum", quota: "quota reached", expected: "not deployed", moving: "actor is moving",
+  ordered: "in order", turn: "queued", running: "running", leased: "starting", starting: "starting", no_leader: "no quorum", quota: "quota reached", expected: "not deployed", moving: "actor is moving", batch: "filling a batch",
 };
 /** Causes that need intervention, and causes that only slow calls down. */
 const stuck = new Set(["processor_deleted", "build_failed", "blocked", "no_cpu", "no_slot", "host_gone", "no_leader", "disk_full", "stalled", "deadlock"]);

@@ -168,6 +168,7 @@ function Details({ call, socket }: { call: CallInfo; socket: FlowSocket | undefi
         </Row>
       )}
       {call.deadlineAt && !ended(call.state) && <Row name="Deadline">{formatDeadline(toMillis(call.deadlineAt))}</Row>}
+      {call.batch && <Row name="Batch"><CallLink id={call.batch} /> <span className="muted">has the log</span></Row>}
       {!!call.snoozes && <Row name="Snoozed">{count(call.snoozes, "time")}</Row>}
       {call.sharedLimit && <Row name="Shared limit"><LimitLink processor={socket?.processor} name={call.sharedLimit} />{call.limitKey && <Text className="muted">{` key ${call.limitKey}`}</Text>}</Row>}
       {call.cost !== undefined && <Row name="Cost">{Number(call.cost).toLocaleString()}</Row>}
@@ -200,6 +201,7 @@ function Origin({ call }: { call: CallInfo }) {
       </>
     );
   }
+  if (call.kind === "FUNCTION_BATCH") return <>its members {parents.map((member, i) => <span key={member}>{i > 0 && ", "}<CallLink id={member} /></span>)}</>;
   if (parents.length === 0) return <>a client</>;
   return (
     <>

@@ -117,7 +117,12 @@ func PrintDetails(c *cli.CLI, call *messages.CallInfo, parts Parts) {
 	if call.Failures()+call.Snoozes > 0 || !c.HumanReadable() {
 		section("Attempts", view.AttemptsText(c.Say, call))
 	}
-	section("Parents", strings.Join(call.Parents, "\n"))
+	if call.Kind.IsBatch() {
+		section("Members", strings.Join(call.Parents, "\n"))
+	} else {
+		section("Parents", strings.Join(call.Parents, "\n"))
+	}
+	section("Batch", call.Batch)
 	section("Part of call", call.Joined)
 	section("Policy", view.CallPolicyText(call.Policy))
 	section("Deadline", view.Clock(call.DeadlineAt))

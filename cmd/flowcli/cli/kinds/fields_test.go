@@ -44,6 +44,7 @@ var systemFields = map[string]string{
 	"plug.place":                    "noted by the network",
 	"socket.partition":              "chosen by the network",
 	"socket.kind":                   "it follows the code",
+	"socket.batch":                  "it follows the code",
 	"socket.deleting":               "follows from delete",
 	"socket.schedule_paused":        "set by schedule pause and resume",
 	"socket.calls_paused":           "set by socket pause and resume",

@@ -62,6 +62,8 @@ flowcli logs -s pyfi.processors.sample.do_this --state failed`,
 			if call, err := net.GetCall(cmd.Context(), id, false); err == nil { // Follow reports any error
 				if id = call.Id; call.IsWorkflow {
 					c.Notef(printsNothing, call.Tracking)
+				} else if call.Batch != "" {
+					c.Notef(printsInBatch, call.Batch)
 				}
 			}
 			return followLogs(cmd.Context(), c, net, id, view)
@@ -76,6 +78,9 @@ flowcli logs -s pyfi.processors.sample.do_this --state failed`,
 		}
 		if logs.Call.IsWorkflow && !c.Structured() {
 			c.Notef(printsNothing, logs.Call.Tracking)
+		}
+		if logs.Call.Batch != "" && !c.Structured() {
+			c.Notef(printsInBatch, logs.Call.Batch)
 		}
 		return printLogs(c, logs, view)
 	}, func(cmd *cobra.Command, net *client.Client, wanted *calls.Query) error {
@@ -93,6 +98,8 @@ flowcli logs -s pyfi.processors.sample.do_this --state failed`,
 }
 
 const printsNothing = "a workflow has no logs of its own; to see the logs of its steps, run: flowcli logs -t %s"
+
+const printsInBatch = "the call ran in a batch, which has the log; to see it, run: flowcli logs %s"
 
 // logsOfMany prints the logs of calls, the oldest first, each under a line that names it.
 func logsOfMany(ctx context.Context, c *cli.CLI, net *client.Client, wanted *calls.Query, view *logView) error {

@@ -31,7 +31,7 @@ func newExplainCall(c *cli.CLI) *cobra.Command {
 how it ended.
 
 The output names one of these causes:
-awaiting, blocked, build_failed, building, deadlock, debounce, delayed, disk_full,
+awaiting, batch, blocked, build_failed, building, deadlock, debounce, delayed, disk_full,
 ended, expected, follower, gate, host_gone, key_limit, key_paused, key_rate, leased, moving,
 no_cpu, no_leader, no_resource, no_slot, no_worker, ordered, paused, processor_deleted, quota,
 rate_limited, retry, running, shared_limit, snoozed,

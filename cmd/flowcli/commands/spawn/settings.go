@@ -124,12 +124,12 @@ func (s *spawning) checkSettings(ctx context.Context, function string, said *mes
 func checkKeySettings(f *messages.Function, declared *messages.Socket) error {
 	const op = "read settings of"
 	socket := proto.CloneOf(declared)
-	socket.Kind = f.Kind
+	socket.Kind, socket.Batch = f.Kind, messages.BatchSize(f.Settings)
 	if refusal := socket.CheckKeySettings(op, f.Name); refusal != nil {
 		return refusal
 	}
 	argument, _, _ := strings.Cut(socket.Per, ".")
-	if argument == "" || slices.ContainsFunc(f.Parameters, func(p *messages.Parameter) bool {
+	if argument == "" || socket.Batch > 0 || slices.ContainsFunc(f.Parameters, func(p *messages.Parameter) bool {
 		return p.Name == argument || p.Kind == messages.ArgumentKind_VAR_KEYWORD
 	}) {
 		return nil

@@ -27,7 +27,7 @@ func Info(c *messages.Call) *messages.CallInfo {
 		info.State = "running" // it is between two turns
 	}
 	info.Kind, info.MailboxKey, info.NotBefore, info.Leader, info.Items = c.Kind, c.MailboxKey, c.NotBefore, IDText(c.Leader), c.Items
-	info.IsWorkflow, info.Asked = c.Socket == messages.WorkflowSocket, IDText(c.Asked)
+	info.IsWorkflow, info.Asked, info.Batch = c.Socket == messages.WorkflowSocket, IDText(c.Asked), IDText(c.Batch)
 	info.Workflow, info.Awaits, info.Again, info.RepairedAs = IDText(c.Workflow), c.Awaits, IDText(c.Again), IDText(c.RepairedAs)
 	info.Received, info.Started, info.Finished, info.Lastupdated = c.Received, c.Started, c.Finished, c.Lastupdated
 	info.Parent, info.Taskparent, info.Flowparent = IDText(c.Parent), IDText(c.Taskparent), IDText(c.Flowparent)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model/mailboxes"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/messages"
 )
@@ -87,12 +88,15 @@ func RemoveEmptyClass(c Context, processor *messages.Object, removed *messages.T
 	}
 }
 
-// FollowKind updates a socket to the kind of its function in new code.
+// FollowKind updates a socket to the kind and the batch size of its function in new code.
 func FollowKind(c Context, o *messages.Object, functions []*messages.Function) {
 	s := o.GetSocket()
 	at := slices.IndexFunc(functions, func(f *messages.Function) bool { return f.Name == s.Function })
-	if at >= 0 && s.Kind != functions[at].Kind && store.FeatureLevel(c) >= messages.LevelDurable {
-		s.Kind = functions[at].Kind
+	if at < 0 || store.FeatureLevel(c) < messages.LevelDurable {
+		return
+	}
+	if batch := mailboxes.BatchOf(c, functions[at].Settings); s.Kind != functions[at].Kind || s.Batch != batch {
+		s.Kind, s.Batch = functions[at].Kind, batch
 		c.Save(o)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/auditlog"
 	"github.com/elasticcode/flow/internal/state/model/deployed"
 	"github.com/elasticcode/flow/internal/state/model/external"
+	"github.com/elasticcode/flow/internal/state/model/mailboxes"
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/internal/state/partition/state/gap"
@@ -167,6 +168,7 @@ func AdoptExpected(c Context, o *messages.Object, function string) {
 	guessed := s.Task
 	if task := store.Load(c, messages.Kind_KIND_TASK, store.TaskID(s.Processor, function)); task != nil {
 		s.Task, s.Function, s.Kind = task.Id, function, task.GetTask().Kind
+		mailboxes.FollowBatch(c, s)
 	}
 	Stop(c, o)
 	c.Save(o)

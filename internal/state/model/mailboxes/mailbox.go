@@ -81,7 +81,7 @@ func CheckMailboxUpdate(c apply.Context, op string, o *messages.Object, fields [
 // CheckPer rejects a mailbox key that no call of the socket's function could have.
 func CheckPer(c apply.Context, op string, o *messages.Object) *messages.Error {
 	s := o.GetSocket()
-	if s.Per == "" || store.FeatureLevel(c) < messages.LevelDurable {
+	if s.Per == "" || s.Batch > 0 || store.FeatureLevel(c) < messages.LevelDurable { // with batch, it names a field
 		return nil
 	}
 	wanted, _, _ := strings.Cut(s.Per, ".")
@@ -107,6 +107,10 @@ func ConfigureMailbox(view kv.View, s *messages.Socket, m *messages.ConfigureSoc
 	}
 	if s.Cost != 0 && sharedlimits.HasCosts(view) {
 		m.Cost = s.Cost
+	}
+	if s.Batches() && s.Kind == messages.FunctionKind_FUNCTION_PLAIN && store.FeatureLevel(view) >= messages.Level080 {
+		configureBatches(view, s, m)
+		return
 	}
 	if !UsesDurable(s) || store.FeatureLevel(view) < messages.LevelDurable {
 		return

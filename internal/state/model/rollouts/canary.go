@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/classes"
 	"github.com/elasticcode/flow/internal/state/model/deployed"
 	"github.com/elasticcode/flow/internal/state/model/fleet"
+	"github.com/elasticcode/flow/internal/state/model/mailboxes"
 	"github.com/elasticcode/flow/internal/state/model/secrets"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
@@ -111,6 +112,8 @@ func CanaryProblem(c Context, o *messages.Object, functions []*messages.Function
 		case i < 0:
 		case serving[i].Kind != f.Kind:
 			return "changes the kind of function " + f.Name
+		case (mailboxes.BatchOf(c, serving[i].Settings) == 0) != (mailboxes.BatchOf(c, f.Settings) == 0):
+			return "adds or removes the setting batch of function " + f.Name
 		case f.Kind.Method() && !slices.EqualFunc(serving[i].Parameters, f.Parameters, sameParameter):
 			return "changes the signature of the actor method " + f.Name + ", and actors stay on the old commit"
 		}

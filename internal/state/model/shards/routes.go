@@ -66,7 +66,7 @@ func Route(c Context, socket *messages.Object, m *messages.ConfigureSocket) bool
 		return routeClass(c, socket, m)
 	}
 	wanted := width(c, socket, m)
-	if m.Route.Key != nil || m.Keys != nil && wanted > 1 {
+	if m.Route.Key != nil || m.Keys != nil && !m.Keys.OnlyGroupsBatches() && wanted > 1 {
 		return routeKeys(c, socket, m, wanted)
 	}
 	if int(wanted) == len(shard.Owners(m.Route)) {

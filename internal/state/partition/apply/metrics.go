@@ -73,7 +73,7 @@ func recordNamed(ctx *Context, k *socket.Socket, name string, update func(*metri
 // openRows returns the current rows of a socket and of the partition's total. A row is nil if the
 // call is not recorded in it.
 func (ctx *Context) openRows(k *socket.Socket, c *messages.Call) (own, total *metric.Row) {
-	if ctx.Partition.Level < messages.LevelMetrics || ctx.IsDraft(c) || k.Stage == socket.Queue || k.Stage == socket.Workflow || k.Stage == socket.Asks || k.Stage == socket.Answers || messages.IsEvaluator(k.ID) {
+	if ctx.Partition.Level < messages.LevelMetrics || ctx.IsDraft(c) || k.Stage == socket.Queue || k.Stage == socket.Workflow || k.Stage == socket.Asks || k.Stage == socket.Answers || k.Stage == socket.Batches || messages.IsEvaluator(k.ID) {
 		return nil, nil
 	}
 	own = ctx.openRow(k.Number, &k.Metrics)

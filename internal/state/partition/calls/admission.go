@@ -22,7 +22,7 @@ func enqueueRecorded(ctx *apply.Context, k *socket.Socket, id messages.CallID, e
 		return nil, refusal
 	}
 	p, rules := ctx.Processor(k.Config.Processor), k.Config.Keys
-	direct := !delayed && overload.TakesAtOnce(ctx, k, p) && (k.Class != 0 || !keyed.Merges(rules)) && staysPut(ctx, k, ids)
+	direct := !delayed && overload.TakesAtOnce(ctx, k, p) && (k.Class != 0 || !keyed.Merges(rules) && rules.GetBatch() == 0) && staysPut(ctx, k, ids)
 	var key *keyed.Key
 	if direct && len(ids) > 0 && k.Config.Kind != messages.FunctionKind_FUNCTION_READONLY_METHOD {
 		key = keyed.Load(ctx.Tx, ids[0])

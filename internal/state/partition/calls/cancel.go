@@ -58,6 +58,9 @@ func stop(ctx *apply.Context, place call.Place, rec *call.Record, reason string,
 		CancelID(ctx, messages.CallIDFrom(rec.Leader), reason, force)
 		return rec
 	}
+	if rec.Kind.IsBatch() {
+		return cancelBatch(ctx, rec, reason)
+	}
 	if rec.Resumes() && !force {
 		ctx.Journals.Cancel(ctx, k, rec, reason)
 		return call.At(ctx.Tx, place)
@@ -90,6 +93,8 @@ func withdraw(ctx *apply.Context, k *socket.Socket, place call.Place, force bool
 			do = (*workflow.Engine).Force
 		}
 		ctx.Workflows = slices.Insert(ctx.Workflows, 0, apply.WorkflowEvent{Place: rec.Seq, Do: do})
+	case rec.BatchSeq != 0:
+		leaveBatch(ctx, rec)
 	case rec.State == messages.CallState_RUNNING:
 		abortAttempt(ctx, rec)
 	case rec.Answered():

@@ -89,6 +89,9 @@ func resultReferences(c *messages.Complete) []messages.Reference {
 	for _, r := range c.Routed {
 		refs = append(refs, messages.References(r.Value)...)
 	}
+	for _, m := range c.Members {
+		refs = append(refs, messages.References(m.GetResult())...)
+	}
 	if c.Changes != nil {
 		refs = append(refs, c.Changes.ContinueAsNew.References()...)
 		for _, r := range c.Changes.Requests {
@@ -134,6 +137,10 @@ func stale(ctx *apply.Context, id messages.CallID) *messages.Reply {
 
 // outcome applies the outcome of an attempt whose worker survived.
 func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
+	if rec.Kind.IsBatch() {
+		batchOutcome(ctx, k, rec, c)
+		return
+	}
 	noteRestarts(ctx, rec, c)
 	if tryOtherNode(ctx, k, rec, c) {
 		return
@@ -337,9 +344,13 @@ func Fail(ctx *apply.Context, k *socket.Socket, rec *call.Record, f *messages.Fa
 
 // retryOrFail counts a failed attempt and retries the call if its policy allows.
 func retryOrFail(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete, f *messages.Failure) {
+	retryUnlessFinal(ctx, k, rec, c, f, isFinal(ctx, k, rec, f))
+}
+
+func retryUnlessFinal(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete, f *messages.Failure, final bool) {
 	rec.Tries++
 	retries, first := policy(ctx, k, rec)
-	exhausted, final := int64(rec.Tries) > retries, isFinal(ctx, k, rec, f)
+	exhausted := int64(rec.Tries) > retries
 	if exhausted && !final && stallsAfterRetries(ctx, k, rec) {
 		Stall(ctx, k, rec, f)
 		return

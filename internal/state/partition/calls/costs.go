@@ -116,7 +116,7 @@ func refundUnreported(ctx *apply.Context, k *socket.Socket, rec *call.Record, c 
 func recharge(ctx *apply.Context, k *socket.Socket, rec *call.Record, cost int64, learns bool) {
 	l, m := limits.Must(ctx, k.Config.Processor, rec.SharedLimit), &messages.PlaceCost{Key: rec.LimitKey, Charge: rec.Charge, Cost: cost}
 	if learns {
-		m.Socket, m.Step = k.ID, rec.Step.GetClosure().GetName()
+		m.Socket, m.Step = messages.BatchedSocket(k.ID), rec.Step.GetClosure().GetName()
 	}
 	if l.IsAway() {
 		limits.ReportCost(ctx, l, m)
@@ -151,7 +151,7 @@ func learnCost(ctx *apply.Context, socketID, step string, cost int64) {
 // costs whether or not they are counted, so its steps get none. The caller writes the record.
 func warnOfIgnoredCost(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.Complete) {
 	hasCost := c.Cost != nil || estimate(k, rec) != 0
-	if !hasCost || isCharged(rec) || rec.CostIgnored || rec.Step.GetClosure().GetEstimate() != 0 || ctx.Partition.Level < messages.Level070 {
+	if !hasCost || isCharged(rec) || rec.CostIgnored || rec.Kind.IsBatchMember() || rec.Step.GetClosure().GetEstimate() != 0 || ctx.Partition.Level < messages.Level070 {
 		return
 	}
 	rec.CostIgnored = true

@@ -98,7 +98,7 @@ func leaseTaken(ctx *apply.Context, p *processor.Processor, k *socket.Socket, re
 		return
 	}
 	p.Turns.Charge(rec.Size)
-	if k.Class != 0 && rec.Scope == 0 { // it arrived before the socket was known to be a method
+	if rec.Scope == 0 && (k.Class != 0 || k.Config.Kind.IsBatchMember() && rec.Attempt == 0) { // it arrived before the socket was known to need keys
 		ctx.Leased++
 		unexpire(ctx, rec)
 		stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
@@ -112,7 +112,7 @@ func leaseTaken(ctx *apply.Context, p *processor.Processor, k *socket.Socket, re
 // leaseQueued leases a call that has left its queue and the index of waiting calls.
 func leaseQueued(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *call.Record, args *messages.Arguments) {
 	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
-	lease(ctx, p, k, rec, args)
+	_, rec = leaseOrBatch(ctx, p, k, rec, args)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/seqrange"
@@ -76,8 +77,15 @@ func waitingCalls(ctx *apply.Context, k *socket.Socket, from uint64, limit int) 
 func Running(view kv.View, id string) (seqs []uint64) {
 	for _, s := range slot.All(view, "") {
 		for _, lease := range s.Leases {
-			if rec, ok := call.Get(view, lease.Seq); ok && !lease.Aborting && (id == "" || rec.Socket == id) {
+			rec, ok := call.Get(view, lease.Seq)
+			if !ok || lease.Aborting {
+				continue
+			}
+			if id == "" || rec.Socket == id {
 				seqs = append(seqs, lease.Seq)
+			}
+			if rec.Kind.IsBatch() && (id == "" || rec.Socket == messages.BatchSocket(id)) {
+				seqs = append(seqs, batches.Running(view, rec)...)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/actordata"
 	"github.com/elasticcode/flow/internal/state/partition/actorindex"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/canaries"
 	"github.com/elasticcode/flow/internal/state/partition/ratelimits"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
@@ -48,6 +49,11 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	if !resumes {
 		matchKind(ctx, p, k, rec, pinned)
 	}
+	if rec.Kind.IsBatchMember() { // this attempt runs alone; see isBatchable
+		rec.Kind = messages.FunctionKind_FUNCTION_PLAIN
+	}
+	rec.Batch = nil
+	function := batches.FunctionSocket(ctx, k) // k, unless the call is a batch
 	tags.HideIfCached(ctx.Partition.Level, k, rec.Call)
 	state, alone := stateOf(ctx.Tx, rec), k.Config.Alone
 	p.Credits.Restrict(p.Route(k.Config))
@@ -108,15 +114,15 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 		k.Holder = socket.Holder{Seq: rec.Seq}
 	}
 	if !resumes {
-		k.Holder.Ready = false
-		ratelimits.UseRateLimits(ctx, p, k)
+		function.Holder.Ready = false
+		ratelimits.UseRateLimits(ctx, p, function)
 	}
 	ctx.Settle(k)
 	ctx.Leased++
 	start := startEffect(ctx.Group, k, p, l, lease, rec, former, args)
 	addStored(ctx.Tx, start, rec, state)
 	actordata.LeaseMaps(ctx, start, rec)
-	ratelimits.AddSpacings(ctx.Tx, start, p, k, rec)
+	ratelimits.AddSpacings(ctx.Tx, start, p, function, rec)
 	start.HomeWait, start.Claimed = wait, claimant != nil
 	if rec.Journaled() {
 		ctx.Journals.Leased(ctx, p, rec, start, warm)
@@ -200,6 +206,9 @@ func codeOf(view kv.View, p *processor.Processor, k *socket.Socket, rec *call.Re
 	if plant.On(plant.TodaysCode) {
 		return nil
 	}
+	if rec.Kind.IsBatch() {
+		return rec.LeasedBatch.GetCode()
+	}
 	if rec.SameCommit != "" {
 		return p.CodeOf(view, rec.SameCommit)
 	}
@@ -219,6 +228,9 @@ func StartAgain(view kv.View, k *socket.Socket, p *processor.Processor, l *slot.
 	addStored(view, start, rec, stateOf(view, rec))
 	if rec.Kind.Method() {
 		actordata.AddMaps(view, apply.LoadPartition(view).Level, start, rec)
+	}
+	if rec.Kind.IsBatch() {
+		k, _ = socket.Load(view, messages.BatchedSocket(k.ID), nil)
 	}
 	ratelimits.AddSpacings(view, start, p, k, rec)
 	addStoredLimitSpacings(view, start, rec)

@@ -130,7 +130,7 @@ func leaseLimited(ctx *apply.Context, p *processor.Processor, l *limit.Limit, q 
 	k.Holder = socket.Holder{} // it can only be this call, and the lease sets it again
 	stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
 	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
-	start := lease(ctx, p, k, rec, ctx.Recent.Calls.Arguments(ctx.Tx, rec))
+	start, rec := leaseOrBatch(ctx, p, k, rec, ctx.Recent.Calls.Arguments(ctx.Tx, rec))
 	addLimitSpacings(ctx.Tx, start, l, key, rec)
 	rec.SharedLimit, rec.LimitKey, rec.LimitAttempt = l.Name, key.Name, rec.Attempt
 	ctx.Recent.Calls.Put(ctx.Tx, rec)

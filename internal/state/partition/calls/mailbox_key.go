@@ -122,6 +122,9 @@ func keyAt(ctx *apply.Context, rules *messages.KeyRules, args *messages.Argument
 func keyIn(rules *messages.KeyRules, args *messages.Arguments, text func([]byte) []byte) (key, problem string) {
 	name, path, nested := strings.Cut(rules.Per, ".")
 	value := argument(args, name, rules.Position)
+	if whole := rules.MemberValue(args); whole != nil { // per names one of its fields
+		value, path, nested = whole, rules.Per, true
+	}
 	if value == nil && rules.DefaultKey != nil {
 		return *rules.DefaultKey, ""
 	}
@@ -192,7 +195,7 @@ func argumentDigest(args *messages.Arguments) string {
 // isKeyedByRunTags reports whether the keys of a socket's calls depend on their run tags. Only assignKey
 // then has all that it needs.
 func isKeyedByRunTags(ctx *apply.Context, k *socket.Socket) bool {
-	return k.Class == 0 && k.Config.Keys.GetCache() > 0 && ctx.Partition.Level >= messages.Level080
+	return k.Class == 0 && (k.Config.Keys.GetCache() > 0 || batchesByRunTags(k)) && ctx.Partition.Level >= messages.Level080
 }
 
 // tagDigest is the part of a cache key that names the run tags.

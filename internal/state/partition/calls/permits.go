@@ -3,6 +3,7 @@ package calls
 import (
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
@@ -112,6 +113,9 @@ func waitForPermit(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		withdrawOffer(ctx, key)
 	}
 	key.Push(ctx.Tx, e)
+	if k.Config.Kind.IsBatchMember() {
+		batches.Add(ctx, k.Config.Keys, key, rec)
+	}
 	if key.Next == e && k.HasSharedLimit() {
 		ctx.Recent.Calls.Put(ctx.Tx, rec) // the offer may need its tags
 	}
@@ -139,7 +143,7 @@ func grantPermit(ctx *apply.Context, key *keyed.Key, rec *call.Record) {
 // paceRetry counts a due retry toward its key's rate limit. If the limit is used up, it returns the
 // microseconds to wait instead. Retry timers fire before those of keys, so new calls cannot starve a retry.
 func paceRetry(ctx *apply.Context, rec *call.Record) (wait int64) {
-	if !rec.Permit || rec.Resumes() || ctx.Partition.Level < messages.LevelPolicies {
+	if !rec.Permit || rec.Resumes() || rec.Kind.IsBatchMember() || ctx.Partition.Level < messages.LevelPolicies {
 		return 0
 	}
 	key := keyed.Load(ctx.Tx, keyed.Of(rec.Call))
@@ -268,8 +272,12 @@ func Rekey(ctx *apply.Context, t timer.Timer, budget int) int {
 		if removed || flags&rekeyNewRate != 0 && key.Rate == nil {
 			key.Pace = ratelimit.Limit{}
 		}
+		isFilling := !removed && key.QuietAt != 0 && rules.GetBatch() > 0
 		if removed || rules.GetDebounce() == 0 {
 			key.QuietAt, key.Pending = 0, 0
+		}
+		if isFilling {
+			batches.Recount(ctx, rules, key)
 		}
 		if removed || rules.GetCache() == 0 {
 			dropCached(ctx, key)

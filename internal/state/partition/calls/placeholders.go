@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/lineage"
 	"github.com/elasticcode/flow/internal/state/partition/plugs"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -160,11 +161,15 @@ func oldestOpen(ctx *apply.Context, k *socket.Socket) uint64 {
 	p := ctx.Processor(k.Config.Processor)
 	for _, index := range p.Credits.Indexes() {
 		for _, lease := range peekLeases(ctx, p, index) {
-			if lease.Seq >= oldest {
+			if lease.Seq >= oldest && !k.Config.Kind.IsBatchMember() { // a batch is younger than its members
 				continue
 			}
-			if rec, ok := call.Get(ctx.Tx, lease.Seq); ok && rec.Socket == k.ID && rec.State == messages.CallState_RUNNING {
-				oldest = lease.Seq
+			switch rec, ok := call.Get(ctx.Tx, lease.Seq); {
+			case !ok || rec.State != messages.CallState_RUNNING:
+			case rec.Socket == k.ID:
+				oldest = min(oldest, lease.Seq)
+			case rec.Socket == messages.BatchSocket(k.ID):
+				oldest = slices.Min(append(batches.Running(ctx.Tx, rec), oldest))
 			}
 		}
 	}

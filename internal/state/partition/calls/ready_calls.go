@@ -2,6 +2,7 @@ package calls
 
 import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/mailbox"
@@ -28,7 +29,9 @@ func unqueue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 		k.Ready.Remove(ctx.Tx, ready.Keyed(k.Number), ready.Position{Priority: EntryOf(k, rec).Priority, Ticket: rec.Ticket})
 	case rec.Keyed():
 		key := keyed.Load(ctx.Tx, keyed.Of(rec.Call))
-		leaveKey(ctx, key, EntryOf(k, rec))
+		if leaveKey(ctx, key, EntryOf(k, rec)); k.Config.Kind.IsBatchMember() {
+			batches.Remove(ctx, k.Config.Keys, key, rec)
+		}
 		settleKey(ctx, key)
 	default:
 		k.Box.Flush(ctx.Tx)

@@ -56,7 +56,7 @@ func partitionFor(ctx *apply.Context, k *socket.Socket, rec *call.Record) messag
 	switch {
 	case k.Config.Route != nil && k.Class != 0:
 		return methodPartition(ctx, k, rec)
-	case k.Config.Route != nil && k.Config.Keys != nil:
+	case k.Config.Route != nil && k.Config.Keys != nil && !batchesByRunTags(k):
 		return keyPartition(ctx, k, rec)
 	case Misplaced(ctx, k):
 		return k.Home()

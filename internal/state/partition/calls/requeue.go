@@ -4,6 +4,7 @@ import (
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/actordata"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/canaries"
 	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/retention"
@@ -26,6 +27,9 @@ func queue(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	rec.Session, rec.Slot, rec.Started, rec.RetryAt = "", "", 0, 0
 	if rec.RunAhead && rec.Permit {
 		leaveChain(ctx, rec)
+	}
+	if rec.Kind.IsBatchMember() {
+		leaveEarlierBatch(ctx, k, rec)
 	}
 	switch {
 	case holdForMethod(ctx, k, rec):
@@ -94,9 +98,16 @@ func putBack(ctx *apply.Context, k *socket.Socket, rec *call.Record, event, note
 // cancelled.
 func ReturnLease(ctx *apply.Context, l slot.Lease, began bool, note string) {
 	EndLease(ctx, l, func(k *socket.Socket, rec *call.Record) {
-		if began {
+		switch {
+		case rec.Kind.IsBatch():
+			end := &messages.Complete{Outcome: messages.Outcome_RELEASED}
+			if began {
+				end.Started = rec.Started
+			}
+			releaseBatch(ctx, k, rec, end, note)
+		case began:
 			requeue(ctx, k, rec, call.Released, note)
-		} else {
+		default:
 			release(ctx, k, rec, note)
 		}
 	})
@@ -108,7 +119,7 @@ func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec 
 	k := ctx.MustSocket(rec.Socket)
 	unlease(ctx, k)
 	if rec.HasLimitPlace() {
-		limits.Release(ctx, k, rec)
+		limits.Release(ctx, batches.FunctionSocket(ctx, k), rec)
 	}
 	actordata.ReleaseSnapshot(ctx, rec)
 	if !l.Aborting {
@@ -123,6 +134,10 @@ func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec 
 
 // chargeCrash charges a call with the crash of its worker.
 func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string) {
+	if rec.Kind.IsBatch() {
+		abandonBatch(ctx, k, rec, &messages.Failure{Type: "crash", Message: reason}, func(k *socket.Socket, member *call.Record, reason string) { chargeCrash(ctx, k, member, reason) })
+		return
+	}
 	if canaries.IsFirstAttempt(rec) && !rec.Kind.Durable() {
 		canaries.CountForCanary(ctx, k, rec, true)
 	}
@@ -142,6 +157,10 @@ func chargeCrash(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason 
 
 // ChargeLost charges a call with the loss of its session. inProcess is set if it ran in the node's process.
 func ChargeLost(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason string, inProcess bool) {
+	if rec.Kind.IsBatch() {
+		abandonBatch(ctx, k, rec, &messages.Failure{Type: "lost", Message: reason}, func(k *socket.Socket, member *call.Record, _ string) { ChargeLost(ctx, k, member, reason, inProcess) })
+		return
+	}
 	rec.Lost++
 	if plant.On(plant.LimitPlaceLeaks) && rec.HasLimitPlace() {
 		l, key := limits.Of(ctx, k, rec)
@@ -183,6 +202,9 @@ func quarantine(ctx *apply.Context, k *socket.Socket, rec *call.Record, reason s
 
 // abortEnded does what Terminate postponed until the worker of a cancelled call had stopped.
 func abortEnded(ctx *apply.Context, rec *call.Record) {
+	if rec.Kind.IsBatch() {
+		batchAborted(ctx, ctx.MustSocket(rec.Socket), rec)
+	}
 	if rec.Permit {
 		releasePermit(ctx, rec, nil)
 		ctx.Recent.Calls.Put(ctx.Tx, rec)

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/batches"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/limit"
@@ -22,7 +23,7 @@ func keepsLease(ctx *apply.Context, lease slot.Lease, c *messages.Complete) bool
 // isRatedOrPaused reports whether a rate limit or a pause applies to each start of a running call.
 // A shard must assume that of a limit that its home counts.
 func isRatedOrPaused(ctx *apply.Context, rec *call.Record) bool {
-	k := ctx.MustSocket(rec.Socket)
+	k := batches.FunctionSocket(ctx, ctx.MustSocket(rec.Socket))
 	p := ctx.Processor(k.Config.Processor)
 	if k.Paused() || p.Config.GetStatus() == "paused" || !k.Limit.None() || !p.Limit.None() {
 		return true

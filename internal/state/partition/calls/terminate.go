@@ -23,7 +23,7 @@ import (
 // Terminate moves a call to its terminal state and sends its plugs' messages. It is the only way
 // into a terminal state. The call must have no mailbox entry or timer, and any lease must be
 // aborting. A failed call becomes a dead letter unless it is a step, in which case its workflow
-// handles the failure or becomes one. An ask or a draft never becomes one.
+// handles the failure or becomes one. An ask, a batch or a draft never becomes one.
 func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state messages.CallState, e plugs.Ending) {
 	if stateindex.Of(rec.State) != stateindex.Open {
 		apply.Fail("call %s is %s and would become %s", rec.ID(), rec.State, state)
@@ -103,7 +103,7 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 		call.PutOutput(ctx.Tx, rec.Seq, e.Output)
 	}
 	values.AddNames(ctx, given)
-	if (state == messages.CallState_FAILED || state == messages.CallState_EXPIRED) && rec.Step == nil && !relayed && len(rec.Asked) == 0 && !actorindex.IsIndexLoad(k) && !isRewrite(k) && !ctx.IsDraft(rec.Call) && !plant.On(plant.DeadLetterLost) {
+	if (state == messages.CallState_FAILED || state == messages.CallState_EXPIRED) && rec.Step == nil && !relayed && len(rec.Asked) == 0 && !actorindex.IsIndexLoad(k) && !isRewrite(k) && !rec.Kind.IsBatch() && !ctx.IsDraft(rec.Call) && !plant.On(plant.DeadLetterLost) {
 		retention.PutLetter(ctx, dead.Letter{At: ctx.Now, Kind: dead.Call, Seq: rec.Seq})
 	}
 	ctx.Settle(k)

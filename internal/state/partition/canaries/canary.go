@@ -41,7 +41,7 @@ func IsFirstAttempt(rec *call.Record) bool {
 func countIfCompared(ctx *apply.Context, k *socket.Socket, rec *call.Record, update func(f *messages.CanaryFunction, canary bool) bool) {
 	config := ctx.Processor(k.Config.Processor).Config
 	route := config.GetCanary()
-	if route.GetShare() == 0 || k.Config.Kind.Method() || actorindex.IsIndexLoad(k) || route.Adds(k.Config.Function) || ctx.IsDraft(rec.Call) {
+	if route.GetShare() == 0 || k.Config.Kind.Method() || k.Config.Kind.IsBatch() || actorindex.IsIndexLoad(k) || route.Adds(k.Config.Function) || ctx.IsDraft(rec.Call) {
 		return
 	}
 	if canary := rec.Commit == route.Code.Commit; canary || rec.Commit == config.Commit {

@@ -26,7 +26,7 @@ func (in *inspector) obstacle(rec *call.Record) string {
 			return "running" // as lists show it
 		}
 		return strings.ToLower(rec.State.String())
-	case rec.Group != 0, wait.HasSteps(in.view, rec.Seq),
+	case rec.Group != 0, rec.BatchSeq != 0, wait.HasSteps(in.view, rec.Seq),
 		rec.State != messages.CallState_FINISHED && in.isLeased(rec.Seq),
 		rec.Socket == messages.WorkflowSocket && (workflow.Waits(in.view, rec.Seq) || workflow.TreeInUse(in.view, rec.Seq)):
 		return "still stopping"

@@ -48,6 +48,7 @@ func Check(view kv.View) (err error) {
 	c.timers()
 	c.paces()
 	c.keys()
+	c.batches()
 	c.moves()
 	c.sharedLimits()
 	c.trials()
@@ -216,6 +217,9 @@ func (c *check) leases() {
 				continue
 			}
 			out[rec.Socket]++
+			if rec.Kind.IsBatch() {
+				out[messages.BatchedSocket(rec.Socket)]++
+			}
 			runs := rec.State == messages.CallState_RUNNING && rec.Session == l.Session && rec.Slot == l.Name.Slot && !held[lease.Seq]
 			stops := stateindex.Of(rec.State) != stateindex.Open
 			c.that(rec.ID() == lease.Call && rec.Attempt == lease.Attempt, "slot %v holds attempt %d of %s, but the call is at attempt %d", l.Name, lease.Attempt, lease.Call, rec.Attempt)
@@ -224,7 +228,7 @@ func (c *check) leases() {
 		}
 	}
 	for _, rec := range c.list {
-		c.that(rec.State != messages.CallState_RUNNING || held[rec.Seq], "call %s is running, but no slot holds it", rec.ID())
+		c.that(rec.State != messages.CallState_RUNNING || held[rec.Seq] || held[rec.BatchSeq], "call %s is running, but no slot holds it", rec.ID())
 	}
 	for _, k := range c.sockets {
 		c.that(k.Leased == out[k.ID], "socket %s has a wrong lease count: recorded %d, found %d", k.ID, k.Leased, out[k.ID])

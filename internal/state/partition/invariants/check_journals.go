@@ -133,7 +133,7 @@ func (c *check) runs(id messages.CallID) bool {
 			return true
 		}
 	}
-	return stateindex.Of(rec.State) == stateindex.Open || wait.HasSteps(c.view, rec.Seq)
+	return stateindex.Of(rec.State) == stateindex.Open || rec.BatchSeq != 0 || wait.HasSteps(c.view, rec.Seq)
 }
 
 // journalState checks that a call with a reason to run is not suspended, and that an ended call

@@ -143,6 +143,9 @@ func (c *check) keyRecords(sockets map[string]*socket.Socket) (offered map[uint6
 		if rec.Reminder && rec.Stalls > 0 && !rec.Permit && (rec.MethodMissing || rec.Waits()) {
 			needs = false // so does a reminder whose method goes missing
 		}
+		if rec.Kind.IsBatchMember() && len(rec.Batch) > 0 { // its batch has the permit, except between attempts
+			needs = rec.Permit && (rec.RetryAt != 0 || rec.Held == messages.Hold_HOLD_STALLED)
+		}
 		c.that(rec.Permit == needs, "call %s is %s after %d attempts, which disagrees with its concurrency permit (%t)", rec.ID(), rec.State, rec.Attempt, rec.Permit)
 		if id := keyed.Of(rec.Call); rec.Permit {
 			permits[id] = append(permits[id], rec.Seq)

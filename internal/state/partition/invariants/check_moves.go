@@ -69,6 +69,9 @@ func (c *check) misplacedActors(class *move.Class) {
 	here := class.Here
 	ids, _ := actor.IDs(c.view, stored.Scope, nil, math.MaxInt32, math.MaxInt32)
 	for _, id := range ids {
+		if key.Waiting > 0 && c.fillsLocalBatch(key) {
+			continue
+		}
 		willLeave := class.FormerOwner(id) == here && class.Unfinished&move.Bit(here) != 0
 		c.that(class.Owner(id) == here || willLeave || class.Transit(c.view, id).IsStored(), "actor %s %q belongs in partition %d", class.Class, id, class.Owner(id))
 	}

@@ -165,7 +165,7 @@ func (c *check) trials() {
 	for _, s := range slot.All(c.view, "") {
 		for _, lease := range s.Leases {
 			if rec, ok := call.Get(c.view, lease.Seq); ok && rec.HasLimitPlace() && rec.Charge.GetTrial() {
-				running[rec.Socket]++
+				running[messages.BatchedSocket(rec.Socket)]++
 			}
 		}
 	}

@@ -101,6 +101,9 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string)
 	if edited {
 		rec.Written = 0
 	}
+	if k.Config.Kind.IsBatchMember() {
+		rec.BatchLimit = 1
+	}
 	rec.Events[0].Note = storedtext.Redriven.At(ctx.Partition.Level, id.String())
 	reruns.KeepTick(ctx, rec, l.Call)
 	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)

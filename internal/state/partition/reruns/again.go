@@ -24,6 +24,9 @@ func RerunSameCode(ctx *apply.Context, old *call.Record, e *messages.Enqueue, su
 	const op = "rerun"
 	id, subject := messages.CallIDFrom(e.Id), "call "+old.ID().String()
 	k, args := SocketOrSuccessor(ctx, old.Socket, successor), call.Arguments(ctx.Tx, old)
+	if old.Kind.IsBatch() {
+		return nil, messages.Errorf(messages.Invalid, op, subject, "a batch cannot run again").WithHint("rerun its members")
+	}
 	if k.Stage != socket.Open {
 		return nil, messages.Errorf(messages.NotFound, op, subject, "socket %s no longer exists", old.Name)
 	}

@@ -199,7 +199,7 @@ func sweepClass(ctx *apply.Context, k *socket.Socket, bound Bound, budget int, k
 			next = 0 // the end of its lease resumes the sweep
 			break
 		}
-		if rec.Group != 0 || rec.Kind.Durable() && !ctx.Journals.Drop(ctx, rec.Seq) { // its followers or children still need it
+		if rec.Group != 0 || rec.BatchSeq != 0 || rec.Kind.Durable() && !ctx.Journals.Drop(ctx, rec.Seq) { // its followers, batch or children still need it
 			next = ctx.Now + stoppedWithin.Microseconds()
 			break
 		}

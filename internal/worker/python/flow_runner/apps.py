@@ -169,7 +169,7 @@ class App:
             found = self.functions[name] = Function(name, function, self.actors.get(name.rpartition(".")[0]))
             if hooked:
                 own = self.around_async if call_hooks.is_async(function) else self.around
-                found.function = call_hooks.wrap(function, own if name in self.marked else [], wait)
+                found.function = call_hooks.wrap(found.function, own if name in self.marked else [], wait)
         self.wait = wait
         call_hooks.start(self.exits, wait)
 

@@ -6,6 +6,7 @@ import inspect
 
 from .bundled._old_editions import _hints, _strings
 from .bundled._values import _edition
+from .bundled._values._batches import takes_batches
 from .bundled._values._introspection import signature_of
 
 TYPE_CHECKING = False
@@ -25,7 +26,12 @@ class Function:
         self.binary = getattr(function, "__binary__", False) is True
         self.forms: Any = None  # a _forms.Forms, once it is needed
         self.types: Any = None  # a _declarations.Declaration, in edition 2
-        if _edition.own() >= 2:
+        if actor is None and takes_batches(function):
+            from .batches import Batches  # slow to import
+
+            batches = Batches(self)
+            self.function, self.types = batches.function, batches.types
+        elif _edition.own() >= 2:
             from .bundled._values._declarations import declaration  # slow to import
 
             self.types = declaration(function, actor is not None)

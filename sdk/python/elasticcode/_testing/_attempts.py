@@ -98,13 +98,13 @@ def run_function(scheduler: Scheduler, call: LocalCall) -> None:
 
     def run(attempt: Attempt) -> bytes | Document:
         _local_checkpoints.set(appender)
-        value = start(attempt) if isinstance(function, Saved) else _awaited(scheduler.hooks.around(function, lambda: start(attempt)), attempt, function)
+        value = start(attempt) if isinstance(function, Saved) else awaited(scheduler.hooks.around(function, lambda: start(attempt)), attempt, function)
         if isinstance(value, Tree):
             return _document(value, call)
         _signature.types(function).check_result(value)
         return encode(value, "result", function)
 
-    returned = _attempt(scheduler, call, run)
+    returned = run_attempt(scheduler, call, run)
     if isinstance(returned, bytes):
         scheduler.end(call, {"state": "finished", "result": returned.decode()})
     elif returned is not None:
@@ -127,7 +127,7 @@ def run_step(scheduler: Scheduler, call: LocalCall) -> None:
         closure.restore()
         _local_checkpoints.set(appender)
         step_source.set(_uploads.LocalStore())
-        value = _awaited(outside_loop(lambda: scheduler.hooks.around(closure.function, lambda: start(attempt))), attempt, closure.function)
+        value = awaited(outside_loop(lambda: scheduler.hooks.around(closure.function, lambda: start(attempt))), attempt, closure.function)
         if isinstance(value, Tree):
             raise Rejected("a step cannot return a workflow, sleep() or event(); await it in the durable function instead")
         try:
@@ -141,7 +141,7 @@ def run_step(scheduler: Scheduler, call: LocalCall) -> None:
             value = closure.function()
         return settled(value) if inspect.isawaitable(value) and not isinstance(value, Tree) else value
 
-    if (result := _attempt(scheduler, call, run)) is not None:
+    if (result := run_attempt(scheduler, call, run)) is not None:
         scheduler.end(call, {"state": "finished", "result": result.decode()})
 
 
@@ -177,7 +177,7 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         *positional, named = _encoding.decode(call.args)
         with attempt.watching(method.function):
             value = scheduler.hooks.around(method.function, lambda: _signature.call(method.function, [activation.instance, *positional], named, method=True))
-        return _awaited(_checking_tasks(value, activation) if inspect.iscoroutine(value) else value, attempt, method.function)
+        return awaited(_checking_tasks(value, activation) if inspect.iscoroutine(value) else value, attempt, method.function)
 
     def run(attempt: Attempt) -> tuple[Activation, bytes, str]:
         _scope.current.set(transaction)
@@ -191,7 +191,7 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         return activation, result, transaction.commit(None if transaction.deleted else activation.changed(initial=not readonly), readonly)
 
     try:
-        returned = _attempt(scheduler, call, run)
+        returned = run_attempt(scheduler, call, run)
     finally:
         transaction.ended = True
     if returned is None:
@@ -223,7 +223,7 @@ async def _checking_tasks(method: Any, activation: Activation) -> Any:
     return value
 
 
-def _awaited(value: Any, attempt: Attempt, function: Any) -> Any:
+def awaited(value: Any, attempt: Attempt, function: Any) -> Any:
     def run() -> Any:
         with attempt.watching(function):
             return shared_loop().run(value, may_change_thread=not isinstance(attempt, FaultyAttempt))  # faults reach only this thread
@@ -231,7 +231,7 @@ def _awaited(value: Any, attempt: Attempt, function: Any) -> Any:
     return outside_loop(run) if inspect.iscoroutine(value) else value
 
 
-def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]) -> T | None:
+def run_attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]) -> T | None:
     """Runs an attempt, and returns its value. Without a value, it ends the call or arranges another attempt."""
     plan = scheduler.plan
     attempt = Attempt() if plan is None or isinstance(call.function, Saved) else FaultyAttempt(scheduler, plan, call)
@@ -270,16 +270,16 @@ def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]
             tags.changes.clear()
             scheduler.schedule(call)
         elif stopped.kind == "timeout":
-            _retry_or_fail(scheduler, call, {"type": "timeout", "message": "the call exceeded its time limit"})
+            retry_or_fail(scheduler, call, {"type": "timeout", "message": "the call exceeded its time limit"})
         else:
             scheduler.stop(call, call.aborted or "", False)
     except Rejected as error:
         scheduler.fail(call, failure_of(error))
     except Exception as error:
         if (snooze := snooze_in(error)) is not None:
-            _snooze(scheduler, call, snooze)
+            snooze_call(scheduler, call, snooze)
         else:
-            _retry_or_fail(scheduler, call, failure_of(error), error.milliseconds if isinstance(error, Retry) else vars(error).get("_flow_retry_after", 0))
+            retry_or_fail(scheduler, call, failure_of(error), error.milliseconds if isinstance(error, Retry) else vars(error).get("_flow_retry_after", 0))
     finally:
         scheduler.change_tags(call.parent if call.step_name and call.parent else call, tags.changes)
         scheduler.correct_cost(call, cost, has_succeeded)
@@ -287,7 +287,7 @@ def _attempt(scheduler: Scheduler, call: LocalCall, body: Callable[[Attempt], T]
     return None
 
 
-def _snooze(scheduler: Scheduler, call: LocalCall, snooze: Snooze) -> None:
+def snooze_call(scheduler: Scheduler, call: LocalCall, snooze: Snooze) -> None:
     duration = 1000 * max(snooze.milliseconds, _MIN_SNOOZE)
     if snooze.pause and call.limit:
         scheduler.limits[call.limit].pause(call.limit_key if snooze.pause == "key" else None, scheduler.now, duration)
@@ -306,7 +306,7 @@ def _stall(scheduler: Scheduler, call: LocalCall, failure: Json) -> None:
         scheduler.differences.note_stall(call)
 
 
-def _retry_or_fail(scheduler: Scheduler, call: LocalCall, failure: Json, requested_delay: int = 0) -> None:
+def retry_or_fail(scheduler: Scheduler, call: LocalCall, failure: Json, requested_delay: int = 0) -> None:
     call.tries, call.last_error = call.tries + 1, failure
     if not _policies.is_never_retried(call.policy, failure):
         scheduler.differences.note_failure(call)

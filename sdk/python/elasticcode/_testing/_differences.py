@@ -15,6 +15,7 @@ from ._records import LocalCall
 
 _OF_RETRIES = {"retries", "retry_delay", "no_retry"}  # they make no difference until an attempt fails
 _OF_TIME = {"cron", "interval", "expire"}
+_LIMITS_OF_BATCHES = {"ordered", "key_concurrency", "shared_limit"}
 
 
 class Differences:
@@ -27,6 +28,8 @@ class Differences:
         for socket, each in settings.items():
             if each.get("after_retries", "fail") not in ("fail", "stall"):
                 self._refused(f"to deploy {socket}", [f"after_retries must be fail or stall, not {each['after_retries']!r}"])
+            if "batch" in each:
+                self._refused(f"to deploy {socket}", _refusals.of_batch(each))
             if each.get("cron"):
                 self._refused(f"to deploy {socket}", _cron.problems(str(each["cron"]), str(each.get("timezone", ""))))
 
@@ -42,8 +45,14 @@ class Differences:
         settings, what = self._settings_of(call), f"a call of {call.socket or 'a workflow'}"
         self._refused(what, _refusals.of_call(call.request, now, calls))
         if settings.get("per"):
-            self._refused(what, _refusals.of_key(call.request, call.function, str(settings["per"])))
-        self._used(settings, settings.keys() - _OF_RETRIES)
+            self._refused(what, _refusals.of_key(call.request, call.function, settings))
+        if settings.get("batch"):
+            for name in sorted(filter(settings.get, _LIMITS_OF_BATCHES)):
+                self._differs(f"the setting {name} with batch", f"testing.local ignores the setting {name} of a function with batch; to test it, use testing.node")
+        self._used(settings, settings.keys() - _OF_RETRIES - ({"max_wait", *_LIMITS_OF_BATCHES} if settings.get("batch") else set()))
+
+    def note_failed_batch(self, batch: LocalCall, failure: Json) -> None:
+        self._found.append(f"batch {batch.id} of {batch.socket} failed: {failure.get('traceback') or failure['message']}")
 
     def note_failure(self, call: LocalCall) -> None:
         self._used(self._settings_of(call), {"retries"})

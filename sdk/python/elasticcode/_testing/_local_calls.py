@@ -66,12 +66,13 @@ class Scheduler:
         self, functions: _check.Functions, events: Mapping[str, Any], run: Callable[[Scheduler, LocalCall], None], plan: Plan | None, settings: Mapping[str, Json], strict: bool
     ) -> None:
         self.functions, self.events, self.plan = functions, events, plan
-        self._run_call, self._settings = run, settings
+        self._run_call, self.settings = run, settings
         self.hooks, self.differences = Hooks(), Differences(settings, plan is not None, strict)
         self.limits = Limits(settings)
         self.now = time.time_ns() // 1000
         self.calls: dict[str, LocalCall] = {}
         self.stored_answers = StoredAnswers()
+        self.filling: dict[tuple[str, str, int, bool], list[LocalCall]] = {}  # the members of batches that are not due
         self.states: dict[ActorKey, str] = {}
         self.maps: defaultdict[ActorKey, Maps] = defaultdict(Maps)
         self._feeds: defaultdict[ActorKey, Feed] = defaultdict(Feed)
@@ -215,7 +216,7 @@ class Scheduler:
         positional, named = arguments_of(request, json.loads)
         if not (is_step and is_plain) and (reason := _signature.misfit(function, call.socket, positional, named)):  # such a step raises TypeError
             raise Refused(reason)
-        settings = self._settings.get(call.socket, {})
+        settings = self.settings.get(call.socket, {})
         call.policy, call.tags.hidden = _policies.merged(settings, request.get("policy", {}), self.plan is not None), bool(settings.get("cache"))
         if self.plan is not None and (key := _policies.ordering_key(settings, function, request)) is not None:
             call.mailbox = call.socket, key
@@ -229,7 +230,7 @@ class Scheduler:
             call.args = _encoding.encode([*positional, named])
         call.mailbox_key = call.key[1] if call.key else _policies.mailbox_key(settings, function, request)
         if not is_durable(function):
-            self._set_limit(call, settings.get("shared_limit"))
+            self._set_limit(call, None if settings.get("batch") else settings.get("shared_limit"))
             call.cost = request.get("policy", {}).get("cost", call.policy.get("cost") or None)
         elif request.get("policy", {}).get("cost"):
             self.differences.note_ignored_cost(call)
@@ -270,7 +271,7 @@ class Scheduler:
         call = self.new_call({"socket": f"{parent.socket}/{name}", "policy": options, **inherited}, parent.depth, parent)
         call.socket, call.step_name, call.mailbox_key = parent.socket, name, parent.mailbox_key
         call.policy = _policies.merged({"after_retries": parent.policy.get("after_retries")}, options, self.plan is not None)
-        defaults = {} if request.get("no_limit") else self._settings.get(parent.socket, {})
+        defaults = {} if request.get("no_limit") else self.settings.get(parent.socket, {})
         self._set_limit(call, request.get("shared_limit") or defaults.get("shared_limit"))
         call.cost = options["cost"] if "cost" in options else request.get("estimate") or defaults.get("cost") or None
         call.is_estimated = "estimate" in request
@@ -607,7 +608,7 @@ class Scheduler:
             self.bury(call)
 
     def bury(self, call: LocalCall) -> None:
-        if call.outcome is None or call.outcome["state"] not in ("failed", "expired") or call.step_name:
+        if call.outcome is None or call.outcome["state"] not in ("failed", "expired") or call.step_name or call.members:
             return
         if not call.is_ask or call.outcome["error"]["type"] == "undeliverable":
             self.dead_letters.append(remote_error(call.outcome["error"], call.outcome))

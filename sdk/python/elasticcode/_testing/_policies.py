@@ -57,6 +57,8 @@ def _matches(failure: Json, kinds: list[str]) -> bool:
 
 def ordering_key(settings: Mapping[str, Any], function: Callable[..., Any], request: Mapping[str, Any]) -> str | None:
     """Returns the key whose calls run one at a time, or None if a socket's calls can run in any order."""
+    if settings.get("batch"):  # Differences reports that
+        return None
     if settings.get("ordered"):
         return ""
     if "per" not in settings or settings.get("key_concurrency") != 1:
@@ -68,9 +70,15 @@ def mailbox_key(settings: Mapping[str, Any], function: Callable[..., Any], reque
     if not settings.get("per"):
         return ""
     try:
-        return str(key_in(bound_arguments(function, request), settings["per"]))
+        return str(key_in(keyed_value(settings, function, request), settings["per"]))
     except (TypeError, LookupError):
         return ""
+
+
+def keyed_value(settings: Mapping[str, Any], function: Callable[..., Any], request: Mapping[str, Any]) -> Any:
+    """Returns the value in which `per` names a field: a call's arguments by name, or the one value of a batch's member."""
+    arguments = bound_arguments(function, request)
+    return next(iter(arguments.values()), None) if settings.get("batch") else arguments
 
 
 def bound_arguments(function: Callable[..., Any], request: Mapping[str, Any]) -> Mapping[str, Any]:

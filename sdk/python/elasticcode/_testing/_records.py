@@ -71,6 +71,10 @@ class LocalCall:
         self.items: list[str] = []
         self.artifacts: Json = {}
         self.checkpoint = b"null"
+        # Of a batch, or of its members:
+        self.members: list[LocalCall] = []
+        self.batch_limit = 0  # of a retry: the size of the largest batch that it may join
+
         # Of a workflow, or a function that has returned one:
         self.document: Document | None = None
         self.progress: Iterator[None] | None = None  # each iteration starts the steps that can start

@@ -10,6 +10,7 @@ from . import _cron, _policies
 
 # These limits are those of the package messages. Sizes are in bytes.
 _MAX_TAGS, _MAX_TAG = 8, 128
+_MAX_BATCH = 1000  # calls
 _MAX_KEY = 256
 _MAX_ARGUMENTS = 64 << 20
 _MAX_SCHEDULE_NAME, _MAX_SCHEDULE_ARGUMENTS = 100, 16 << 10
@@ -38,9 +39,18 @@ def of_call(request: Mapping[str, Any], now: int, calls: Mapping[str, object]) -
     yield from _of_arguments(request, _MAX_ARGUMENTS)
 
 
-def of_key(request: Mapping[str, Any], function: Any, per: str) -> Iterator[str]:
+def of_batch(settings: Mapping[str, Any]) -> Iterator[str]:
+    if type(settings["batch"]) is not int or not 1 <= settings["batch"] <= _MAX_BATCH:
+        yield f"the size of a batch must be a whole number from 1 to {_MAX_BATCH}"
+    for name in ("debounce", "busy", "cache"):
+        if settings.get(name) not in (None, 0, "wait"):
+            yield f"batch cannot be combined with {name}"
+
+
+def of_key(request: Mapping[str, Any], function: Any, settings: Mapping[str, Any]) -> Iterator[str]:
     """Checks the argument that the setting `per` names."""
-    if per.partition(".")[0] not in (value := _policies.bound_arguments(function, request)):
+    per, value = str(settings["per"]), _policies.keyed_value(settings, function, request)
+    if not settings.get("batch") and per.partition(".")[0] not in value:
         return  # a stand-in can have other parameters
     try:
         key = _policies.key_in(value, per)

@@ -70,6 +70,11 @@ def _in_form(value: Any, form: str) -> Any:
     return _encoding.decode(stored(value), form=form) if form else value
 
 
+def in_forms(function: Callable[..., Any], args: list[Any], named: Mapping[str, Any]) -> tuple[list[Any], dict[str, Any]]:
+    """Returns arguments whose blobs have the types that the function declares."""
+    return Forms(function).apply(args, dict(named), _in_form)
+
+
 def types(function: Callable[..., Any], method: bool = False) -> Declaration:
     """Returns the types that a worker would apply to a function. Edition 1 has none."""
     return declaration(function if _edition.own() >= 2 else _undeclared, method)
@@ -85,7 +90,7 @@ def read_arguments(function: Callable[..., Any], args: list[Any], named: dict[st
 
 def call(function: Callable[..., Any], args: list[Any], named: Mapping[str, Any], method: bool = False) -> Any:
     """Calls a function, with the dicts plugs and output if it takes them."""
-    args, named = read_arguments(function, *Forms(function).apply(args, dict(named), _in_form), method=method)
+    args, named = read_arguments(function, *in_forms(function, args, named), method=method)
     takes = _signature(function)
     if takes is None or not _of_worker(takes):
         return function(*args, **named)

@@ -33,7 +33,7 @@ _COLLECTIONS: dict[Any, type] = {
     **dict.fromkeys((abc.Set, abc.MutableSet), set),
 }
 _MAPPINGS: dict[Any, type] = {dict: dict, abc.Mapping: dict, abc.MutableMapping: dict, collections.OrderedDict: collections.OrderedDict, collections.Counter: collections.Counter}
-_UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))  # `X | Y` is new in Python 3.10
+UNIONS = (typing.Union, getattr(types, "UnionType", typing.Union))  # `X | Y` is new in Python 3.10
 _QUALIFIERS = ("Final", "Required", "NotRequired", "ReadOnly")
 _TIME_FORMATS: dict[Any, str] = {datetime.datetime: "date-time", datetime.date: "date", datetime.time: "time"}
 
@@ -119,7 +119,7 @@ class Scope:
         origin, arguments = typing.get_origin(hint) or hint, typing.get_args(hint)
         if hasattr(origin, "__supertype__"):  # NewType
             return self.compile(origin.__supertype__)
-        if any(origin is union for union in _UNIONS):
+        if any(origin is union for union in UNIONS):
             members = [self.compile(each) for each in arguments if each is not getattr(sys.modules.get("msgspec"), "UnsetType", ...)]
             return self._any if self._any in members else self._union(members)
         if special_name(origin) in _QUALIFIERS:

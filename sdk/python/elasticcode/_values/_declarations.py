@@ -11,7 +11,8 @@ from collections import ChainMap, abc
 from typing import Any, NamedTuple
 
 from . import _edition
-from ._annotations import Scope, special_name
+from ._annotations import UNIONS, Scope, special_name
+from ._batches import takes_batches
 from ._constraints import Constrained
 from ._containers import Collection
 from ._differences import difference
@@ -73,7 +74,7 @@ class Declaration:
         outer: Any = function
         while hasattr(outer, "__converts__") and outer.__converts__ is outer:
             outer = outer.__wrapped__
-        is_batched = hasattr(function, "__batched__")
+        is_batched = hasattr(function, "__batched__") or takes_batches(function)
         self._is_wrapped = hasattr(outer, "__wrapped__") and not is_batched
         for position, each in enumerate(signature.parameters.values()):
             declared = ANY if position < self._first or each.name in ROUTES and each.kind is not each.POSITIONAL_ONLY else scope.compile(each.annotation, each.default)
@@ -88,8 +89,10 @@ class Declaration:
             elif not isinstance(declared := scope.compile(returns), Anything):
                 problem = f"the annotation {declared.name} does not describe a generator"
                 self.item = declared if isinstance(declared, Unsupported) else Unsupported(declared.name, problem, "declare Iterator[…] with the type of the items")
-        elif origin is abc.Awaitable or origin is abc.Coroutine:
+        elif (origin is abc.Awaitable or origin is abc.Coroutine) and not takes_batches(function):
             self.result = scope.compile(arguments[-1]) if arguments else ANY
+        elif takes_batches(function):
+            self.result = _member_result(scope, returns)
         else:
             self.result = _element(scope.compile(returns), self.edition) if is_batched else scope.compile(returns)
 
@@ -176,6 +179,26 @@ class Declaration:
             again, spellings = parse_spelled(text)
             *values, named = (revive or list)(again[: len(values) + 1])
             return self.read_arguments(values, named, Reading(loads=revive is not None, durable=durable, spellings=spellings))
+
+    def read_member(self, positional: list[Any], named: dict[str, Any], reading: Reading = _PLAIN) -> Any:
+        """Returns the declared value of a batch's member, or the Rejected that says why it does not fit."""
+        try:
+            made, by_name = self.read_arguments(positional, named, reading)
+        except Rejected as rejected:
+            return rejected
+        return [*made, *by_name.values()][0]
+
+    def read_members(self, values: list[Any], text: bytes, revive: abc.Callable[[list[Any]], list[Any]] | None) -> list[Any]:
+        """Like read_call, for the values of a batch without its named arguments."""
+        if self._exact and self._exact[0].issuperset(map(type, values)):
+            return values
+        try:
+            reading = Reading(loads=revive is not None, has_text=True)
+            return [self.read_member([value], {}, reading) for value in values]
+        except NeedsSpelling:
+            again, spellings = parse_spelled(text)
+            reading = Reading(loads=revive is not None, spellings=spellings)
+            return [self.read_member([value], {}, reading) for value in (revive or list)(again[: len(values) + 1])[:-1]]
 
     def check_arguments(self, positional: abc.Sequence[Any], named: abc.Mapping[str, Any]) -> str:
         """Returns why an argument would arrive different, or "". The receiver reports the arguments that do not fit."""
@@ -295,6 +318,16 @@ def _element(declared: Type, edition: int) -> Type:
         return declared
     declared = declared.inner if isinstance(declared, Constrained) else declared
     return declared.item if isinstance(declared, Collection) else ANY
+
+
+def _member_result(scope: Scope, returns: Any) -> Type:
+    """Returns the type of one member's result, given an annotation such as list[int | Exception]."""
+    if typing.get_origin(returns) not in (list, abc.Sequence) or not typing.get_args(returns):
+        return scope.compile(None) if returns is None else ANY
+    element = scope.resolve(typing.get_args(returns)[0])
+    alternatives = typing.get_args(element) if typing.get_origin(element) in UNIONS else (element,)
+    results = tuple(each for each in alternatives if not (isinstance(each, type) and issubclass(each, BaseException)))
+    return scope.compile(typing.Union[results]) if results else ANY
 
 
 def _read_argument(declared: Type, name: str, value: Any, reading: Reading) -> Any:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from ._batches import takes_batches
 from ._introspection import signature_of
 
 TYPE_CHECKING = False
@@ -39,6 +40,8 @@ class Forms:
                 self._forms[parameter.name] = form
                 if parameter.kind is not parameter.KEYWORD_ONLY:
                     self._forms[position] = form
+        if takes_batches(function):  # each member is a positional argument
+            self._other_positional = self._forms.get(0, "")
 
     def apply(self, positional: list[Any], named: dict[str, Any], convert: Callable[[Any, str], Any]) -> tuple[list[Any], dict[str, Any]]:
         """Returns the arguments after calling convert with each one and its form."""

@@ -110,6 +110,16 @@ async def outages() -> None:
     raise Snooze(after=DAY, pause="key")
 
 
+@task(batch=100, max_wait="2s", per="name")
+def measure(items: list[Item]) -> list[int | Exception]:
+    return [len(item.name) for item in items]
+
+
+def batches() -> None:
+    measure.enqueue(Item("a"))
+    measure.enqueue([Item("a")])  # wrong
+
+
 def workflows() -> None:
     assert_type(price.map(["a"]), Tree[list[Decimal]])
     assert_type(price.step(count=2), Tree[Decimal])

@@ -72,6 +72,8 @@ func (r *Record) setNumber(field protowire.Number, n uint64) {
 		r.RetainedBytes = n
 	case 705:
 		r.Overdue = n != 0
+	case 1125:
+		r.BatchSeq = n
 	}
 }
 

@@ -35,6 +35,9 @@ func PutEncoded(tx kv.Tx, seq uint64, value []byte) {
 	}
 }
 
+// DropArguments deletes the arguments of a call that came alone.
+func DropArguments(tx kv.Tx, seq uint64) { tx.Delete(key(arguments, seq)) }
+
 // Arguments gives the arguments of a call; none were kept for none.
 func Arguments(view kv.View, r *Record) *messages.Arguments {
 	if r.Block != 0 {

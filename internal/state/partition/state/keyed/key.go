@@ -94,7 +94,8 @@ type Key struct {
 	Pace        ratelimit.Limit
 	Pending     uint64 // the waiting call that the next debounced call replaces
 	Since       int64  // when the first call that Pending has replaced arrived
-	QuietAt     int64  // when the debounce period ends; 0 once it has
+	QuietAt     int64  // when the debounce period ends, or the next batch is due; 0 once it has or is
+	Bytes       uint64 // the size of the waiting calls, until that batch is due
 	CachedUntil int64  // 0 without a cached result
 	Timer       int64  // when the key's timer fires; 0 without a timer
 
@@ -199,14 +200,15 @@ func (k *Key) Save(tx kv.Tx) {
 		b = codec.Text(b, *k.Rate)
 	}
 	hasMoved := k.Left != 0 || len(k.Remote) > 0
-	if k.Chain != (Chain{}) || k.Limited.Calls != 0 || hasMoved {
+	hasTail := hasMoved || k.QuietAt != 0 && k.Bytes != 0
+	if k.Chain != (Chain{}) || k.Limited.Calls != 0 || hasTail {
 		b = binary.AppendUvarint(append(b, byte(k.Chain.Stage)), k.Chain.Void)
 	}
-	if o := k.Limited; o.Calls != 0 || hasMoved {
+	if o := k.Limited; o.Calls != 0 || hasTail {
 		b = binary.AppendUvarint(binary.AppendUvarint(codec.Text(codec.Text(b, o.Limit), o.Key), o.Queue), o.Calls)
 	}
-	if hasMoved {
-		b = binary.AppendUvarint(b, uint64(k.Left))
+	if hasTail {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, k.Bytes), uint64(k.Left))
 		for _, r := range k.Remote {
 			b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(r.Left)), r.Calls)
 		}
@@ -246,7 +248,7 @@ func decode(id ID, value []byte) *Key {
 		k.Limited = LimitOffer{r.Text(), r.Text(), r.Uint(), r.Uint()}
 	}
 	if r.More() {
-		k.Left = uint32(r.Uint())
+		k.Bytes, k.Left = r.Uint(), uint32(r.Uint())
 	}
 	for r.More() {
 		k.Remote = append(k.Remote, RemotePermits{uint32(r.Uint()), r.Uint()})

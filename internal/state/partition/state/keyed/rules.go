@@ -11,6 +11,7 @@ const (
 	AtLimit   = "key_limit"
 	Resting   = "key_rate"
 	Debounced = "debounce"
+	Filling   = "batch"
 )
 
 // Limit returns how many permits the key can grant under its socket's rules, or 0 if there is no limit.
@@ -66,6 +67,9 @@ func (k *Key) Blocked(rules *messages.KeyRules) (reason string, until int64) {
 	}
 	if limit := k.Limit(rules); limit > 0 && k.Running() >= limit && !k.canExtendChain() {
 		return AtLimit, 0
+	}
+	if k.QuietAt != 0 && rules.GetBatch() > 0 {
+		return Filling, k.QuietAt
 	}
 	if k.QuietAt != 0 {
 		return Debounced, k.QuietAt

@@ -46,6 +46,7 @@ const (
 	Workflow Stage = 5 // it stands for workflows: its calls wait in no mailbox, and for no slot
 	Asks     Stage = 7 // its calls are the asks to another socket's calls, and wait for replies
 	Answers  Stage = 8 // its calls are the stored answers to another socket's calls, which end as they come
+	Batches  Stage = 9 // its calls are the batches of another socket's calls, and are never queued
 )
 
 // Socket is an addressable endpoint in front of a task.
@@ -91,6 +92,14 @@ func (s *Socket) Shown() *counters.Counts { return s.Counts.Without(s.Relayed) }
 
 // String is what refusals call it.
 func (k *Socket) String() string { return "socket " + k.Config.Name }
+
+// CallName returns the name by which lists find the socket's calls.
+func (s *Socket) CallName() string {
+	if s.Stage == Batches {
+		return messages.BatchSocket(s.Config.Name)
+	}
+	return s.Config.Name
+}
 
 // Front is where the ended calls that are kept begin, of those in one state.
 func (s *Socket) Front(state messages.CallState) *uint64 {
