@@ -19,7 +19,7 @@ var explanations = map[string]func(*mismatch) bool{
 	"keys": func(m *mismatch) bool {
 		return m.twin.twin.reusedKey && matches(m.missing, `^refused: |already accepted`)
 	},
-	"batches":        func(m *mismatch) bool { return matches(m.extra, `^refused: .*cannot form a batch`) },
+	"batches": func(m *mismatch) bool { return matches(m.extra, `^refused: .*cannot form a batch`) },
 	"filling": func(m *mismatch) bool { return m.hasAny(`/batches#|its batch has`) && m.twin.hasSpreadBatches() },
 	"settings": func(m *mismatch) bool {
 		return matches(m.extra, `^refused: .*(each shard needs a slot|both shards and a rate limit)`)

@@ -267,7 +267,7 @@ func Rekey(ctx *apply.Context, t timer.Timer, budget int) int {
 	for _, key := range keys {
 		rules := rulesOf(ctx, key.ID)
 		if removed {
-			key.Overrides = keyed.Overrides{}
+			key.Overrides, key.Remote = keyed.Overrides{}, nil
 		}
 		if removed || flags&rekeyNewRate != 0 && key.Rate == nil {
 			key.Pace = ratelimit.Limit{}

@@ -69,9 +69,6 @@ func (c *check) misplacedActors(class *move.Class) {
 	here := class.Here
 	ids, _ := actor.IDs(c.view, stored.Scope, nil, math.MaxInt32, math.MaxInt32)
 	for _, id := range ids {
-		if key.Waiting > 0 && c.fillsLocalBatch(key) {
-			continue
-		}
 		willLeave := class.FormerOwner(id) == here && class.Unfinished&move.Bit(here) != 0
 		c.that(class.Owner(id) == here || willLeave || class.Transit(c.view, id).IsStored(), "actor %s %q belongs in partition %d", class.Class, id, class.Owner(id))
 	}
@@ -87,6 +84,9 @@ func (c *check) misplacedKeys(class *move.Class) {
 	for key := range keyed.In(c.view, scope, nil) {
 		if key.Left != 0 {
 			c.that(key.Permits > 0 && key.Waiting == 0 && len(key.Remote) == 0, "key %v has left, but has %d permits and %d waiting calls", key.ID, key.Permits, key.Waiting)
+			continue
+		}
+		if key.Waiting > 0 && c.fillsLocalBatch(key) {
 			continue
 		}
 		willLeave := class.FormerOwner(key.Name) == here && class.Unfinished&move.Bit(here) != 0
