@@ -63,6 +63,9 @@ func isBatchable(ctx *apply.Context, p *processor.Processor, k *socket.Socket, r
 	if rec.Resumes() || !batches.IsOneValue(args) || len(p.Config.GetPeriods()) > 0 && len(changesSince(ctx.Tx, p, k.Config.Function, rec)) > 0 {
 		return false
 	}
+	if l := limitOf(ctx, k, rec); l != nil && l.IsAway() { // home has granted the place to this call
+		return false
+	}
 	// A deployment configures the socket first, so even the serving code may lack the setting.
 	return k.KindAt(ctx.Tx, cmp.Or(pinnedCommit(ctx, p, k, rec), p.Config.GetCommit())).IsBatchMember()
 }
