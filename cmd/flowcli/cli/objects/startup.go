@@ -55,7 +55,7 @@ func (p Startup) Wait(ctx context.Context) error {
 		}
 		switch {
 		case failed:
-			return cli.ProcessorFailed{Processor: o}
+			return cli.ProcessorFailed{Processor: withReason(r)}
 		case p.Commit != "" && o.GetProcessor().GetRolledBack() && o.GetProcessor().ResolvedCommit != p.Commit:
 			return cli.ProcessorFailed{Processor: o}
 		case o.Status == "running" && o.GetProcessor().GetServing() == nil:
@@ -122,6 +122,18 @@ func updateFailed(r *messages.ObjectResponse) bool {
 		}
 	}
 	return failed && r.Object.GetProcessor().GetServing() != nil
+}
+
+// withReason returns a processor that has failed, or whose update has. While the previous code is starting,
+// only the deployments say why the update has failed.
+func withReason(r *messages.ObjectResponse) *messages.Object {
+	at := slices.IndexFunc(r.Related, func(o *messages.Object) bool { return o.GetDeployment().GetNextStatus() == "failed" })
+	if at < 0 || r.Object.Status == "running" || r.Object.Status == "failed" {
+		return r.Object
+	}
+	o := proto.CloneOf(r.Object)
+	o.Message = r.Related[at].GetDeployment().NextMessage
+	return o
 }
 
 // withStatusOfUpdate returns r with the status of the new code, if the previous code is failing or still

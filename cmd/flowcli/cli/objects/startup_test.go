@@ -20,3 +20,13 @@ func TestTheStatusOfAnUpdateIsNotThatOfThePreviousCode(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedUpdateHasItsReasonWhileThePreviousCodeStarts(t *testing.T) {
+	refused := &messages.Object{Spec: &messages.Object_Deployment{Deployment: &messages.Deployment{NextStatus: "failed", NextMessage: "a field was renamed"}}}
+	for status, want := range map[string]string{"starting": "a field was renamed", "running": "its own", "failed": "its own"} {
+		r := &messages.ObjectResponse{Object: &messages.Object{Status: status, Message: "its own"}, Related: []*messages.Object{refused}}
+		if got := withReason(r).Message; got != want {
+			t.Errorf("%s: got %q, want %q", status, got, want)
+		}
+	}
+}
