@@ -25,6 +25,8 @@ func withPastAnswer(ctx *apply.Context, step *messages.Step, old *call.Record) *
 	answered := old.Step.GetAnswered()
 	if len(old.Workflow) > 0 {
 		answered = old.Id
+	} else if old.Relayed() && ctx.Partition.Level >= messages.Level080 { // only its leader knows, where the new step goes too
+		answered = old.Leader
 	}
 	if len(answered) == 0 || ctx.Partition.Level < messages.LevelInnerReruns {
 		return step
@@ -63,14 +65,25 @@ func roundsDropped(ctx *apply.Context, past *call.Record) bool {
 // redrive, if it is still stored.
 func pastAnswer(ctx *apply.Context, rec *call.Record) (*call.Record, bool) {
 	if len(rec.Step.GetAnswered()) > 0 {
-		place, ok := call.Find(ctx.Tx, messages.CallIDFrom(rec.Step.Answered))
-		if !ok {
-			return nil, false
-		}
-		return call.At(ctx.Tx, place), true
+		return findAnswered(ctx, rec)
 	}
 	if original := originalOf(ctx, rec); original != nil {
 		return Resumed(ctx, original, call.Arguments(ctx.Tx, rec))
+	}
+	return nil, false
+}
+
+// findAnswered follows Step.Answered. The leader of a relayed step may have returned no workflow, and then names the
+// call before it.
+func findAnswered(ctx *apply.Context, rec *call.Record) (*call.Record, bool) {
+	for range workflow.MostPast {
+		place, ok := call.Find(ctx.Tx, messages.CallIDFrom(rec.Step.GetAnswered()))
+		if !ok {
+			break
+		}
+		if rec = call.At(ctx.Tx, place); len(rec.Workflow) > 0 || ctx.Partition.Level < messages.Level080 {
+			return rec, true
+		}
 	}
 	return nil, false
 }
