@@ -146,6 +146,37 @@ func TestOneStuckGroupDoesNotHoldTheOthers(t *testing.T) {
 }
 
 func (c *Courier) pendingTo(to messages.GroupID) []outbox.Message {
-	batch, _ := (&stream{c: c, to: to}).pending()
+	batch, _ := (&stream{c: c, to: to}).pending(0)
 	return batch
+}
+
+// silentReceiver is groups in which no proposal gets a response. It reports the body of each first message.
+type silentReceiver struct {
+	*groups
+	bodies chan byte
+}
+
+func (s silentReceiver) Propose(ctx context.Context, _ messages.GroupID, m proto.Message) (*messages.Reply, *messages.Position, error) {
+	s.bodies <- outbox.Unpack(m.(*messages.Deliver))[0].Command.Body[0]
+	<-ctx.Done()
+	return nil, nil, ctx.Err()
+}
+
+func TestCourierStopsDeliveringAReplacedCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := silentReceiver{newGroups(1, 0), make(chan byte, 8)}
+		outbox.Put(g.state[1], 2, messages.Command{Type: messages.CommandCopyAnswer, Body: []byte{1}})
+		go NewCourier(1, g, g, nil).Run(t.Context())
+		time.Sleep(time.Second)
+		if len(g.bodies) != 1 || <-g.bodies != 1 {
+			t.Fatal("the courier has not waited for its first attempt")
+		}
+		g.mu.Lock()
+		outbox.Replace(g.state[1], outbox.Message{To: 2, Seq: 1, Command: messages.Command{Type: messages.CommandCopyAnswer, Body: []byte{2}}})
+		g.mu.Unlock()
+		replaced := time.Now()
+		if body := <-g.bodies; body != 2 || time.Since(replaced) > 2*outbox.ReplaceInterval {
+			t.Errorf("after %v, the courier delivers the body %d", time.Since(replaced), body)
+		}
+	})
 }

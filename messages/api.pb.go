@@ -7765,7 +7765,13 @@ type SendRequest struct {
 	// The timeout for the whole request, in milliseconds. Defaults to 30 seconds.
 	Timeout int64 `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`
 	// If true, each stored `run` item's result includes `state` and `position`.
-	Details       bool `protobuf:"varint,3,opt,name=details,proto3" json:"details,omitempty"`
+	Details bool `protobuf:"varint,3,opt,name=details,proto3" json:"details,omitempty"`
+	// If true, an item whose result names a `shard` delays only the later items for that shard. Set it
+	// only after a result has named one, because older clusters refuse it.
+	ByShard bool `protobuf:"varint,4,opt,name=by_shard,json=byShard,proto3" json:"by_shard,omitempty"`
+	// Values of `SendResult.shard` whose items you are resending in other requests. Later items for
+	// those shards are not stored, so that they cannot overtake them. Implies `byShard`.
+	ParkedShards  []string `protobuf:"bytes,5,rep,name=parked_shards,json=parkedShards,proto3" json:"parked_shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7819,6 +7825,20 @@ func (x *SendRequest) GetDetails() bool {
 		return x.Details
 	}
 	return false
+}
+
+func (x *SendRequest) GetByShard() bool {
+	if x != nil {
+		return x.ByShard
+	}
+	return false
+}
+
+func (x *SendRequest) GetParkedShards() []string {
+	if x != nil {
+		return x.ParkedShards
+	}
+	return nil
 }
 
 // A call, workflow or batch to submit. Set exactly one of `run` and `batch`. Their `waitFull` and
@@ -7958,7 +7978,10 @@ type SendResult struct {
 	// The call's state when it was stored. Set only with `details`.
 	State string `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`
 	// The call's position in the log, as in `SubmitResponse`. Set only with `details`.
-	Position      *Position `protobuf:"bytes,6,opt,name=position,proto3" json:"position,omitempty"`
+	Position *Position `protobuf:"bytes,6,opt,name=position,proto3" json:"position,omitempty"`
+	// An opaque name of the item's shard, if the item must be resent because that shard does not
+	// respond or is in `parkedShards`.
+	Shard         string `protobuf:"bytes,7,opt,name=shard,proto3" json:"shard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8033,6 +8056,13 @@ func (x *SendResult) GetPosition() *Position {
 		return x.Position
 	}
 	return nil
+}
+
+func (x *SendResult) GetShard() string {
+	if x != nil {
+		return x.Shard
+	}
+	return ""
 }
 
 type WaitRequest struct {
@@ -19811,7 +19841,9 @@ type ClassShards struct {
 	// The partitions that lack disk space, so that actors wait to move there.
 	LowSpace []uint32 `protobuf:"varint,6,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"`
 	// In `keyedSockets`, the socket's name. `class` and `actors` are then empty, and the other fields describe keys.
-	Socket        string `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
+	Socket string `protobuf:"bytes,7,opt,name=socket,proto3" json:"socket,omitempty"`
+	// How long the oldest of the held-back actors has been waiting to move, in milliseconds.
+	HeldBackFor   int64 `protobuf:"varint,19,opt,name=held_back_for,json=heldBackFor,proto3" json:"held_back_for,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -19893,6 +19925,13 @@ func (x *ClassShards) GetSocket() string {
 		return x.Socket
 	}
 	return ""
+}
+
+func (x *ClassShards) GetHeldBackFor() int64 {
+	if x != nil {
+		return x.HeldBackFor
+	}
+	return 0
 }
 
 // Where a socket's calls go if its processor has shards.
@@ -24060,18 +24099,20 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x1c\n" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12-\n" +
 	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x18\n" +
-	"\adropped\x18\x05 \x01(\bR\adropped\"j\n" +
+	"\adropped\x18\x05 \x01(\bR\adropped\"\xb6\x01\n" +
 	"\vSendRequest\x12'\n" +
 	"\x05items\x18\x01 \x03(\v2\x11.flow.v1.SendItemR\x05items\x12\x18\n" +
 	"\atimeout\x18\x02 \x01(\x03R\atimeout\x12\x18\n" +
-	"\adetails\x18\x03 \x01(\bR\adetails\"\x98\x01\n" +
+	"\adetails\x18\x03 \x01(\bR\adetails\x12\x1f\n" +
+	"\bby_shard\x18\x04 \x01(\bB\x04\xa8\xb5\x18\x10R\abyShard\x12)\n" +
+	"\rparked_shards\x18\x05 \x03(\tB\x04\xa8\xb5\x18\x10R\fparkedShards\"\x98\x01\n" +
 	"\bSendItem\x12%\n" +
 	"\x03run\x18\x01 \x01(\v2\x13.flow.v1.RunRequestR\x03run\x121\n" +
 	"\x05batch\x18\x02 \x01(\v2\x1b.flow.v1.SubmitBatchRequestR\x05batch\x12\x16\n" +
 	"\x06parent\x18\x03 \x01(\tR\x06parent\x12\x1a\n" +
 	"\bblocking\x18\x04 \x01(\bR\bblocking\"=\n" +
 	"\fSendResponse\x12-\n" +
-	"\aresults\x18\x01 \x03(\v2\x13.flow.v1.SendResultR\aresults\"\xc3\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x13.flow.v1.SendResultR\aresults\"\xd9\x01\n" +
 	"\n" +
 	"SendResult\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1c\n" +
@@ -24079,7 +24120,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\x12\x18\n" +
 	"\askipped\x18\x04 \x01(\bR\askipped\x12\x14\n" +
 	"\x05state\x18\x05 \x01(\tR\x05state\x12-\n" +
-	"\bposition\x18\x06 \x01(\v2\x11.flow.v1.PositionR\bposition\"P\n" +
+	"\bposition\x18\x06 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x14\n" +
+	"\x05shard\x18\a \x01(\tR\x05shard\"P\n" +
 	"\vWaitRequest\x12'\n" +
 	"\x05items\x18\x01 \x03(\v2\x11.flow.v1.WaitItemR\x05items\x12\x18\n" +
 	"\atimeout\x18\x02 \x01(\x03R\atimeout\"F\n" +
@@ -25061,7 +25103,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"open_calls\x18\a \x01(\x03R\topenCalls\x12\x1c\n" +
 	"\tcompleted\x18\b \x01(\x03R\tcompleted\x12\x14\n" +
-	"\x05bytes\x18\t \x01(\x03R\x05bytes\"\xc2\x01\n" +
+	"\x05bytes\x18\t \x01(\x03R\x05bytes\"\xe6\x01\n" +
 	"\vClassShards\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x16\n" +
 	"\x06actors\x18\x02 \x03(\x03R\x06actors\x12\x1f\n" +
@@ -25070,7 +25112,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\theld_back\x18\x04 \x03(\tR\bheldBack\x12\x12\n" +
 	"\x04idle\x18\x05 \x01(\x03R\x04idle\x12\x1b\n" +
 	"\tlow_space\x18\x06 \x03(\rR\blowSpace\x12\x16\n" +
-	"\x06socket\x18\a \x01(\tR\x06socket\"\x8d\x01\n" +
+	"\x06socket\x18\a \x01(\tR\x06socket\x12\"\n" +
+	"\rheld_back_for\x18\x13 \x01(\x03R\vheldBackFor\"\x8d\x01\n" +
 	"\fSocketShards\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x19\n" +
 	"\bwhy_home\x18\x02 \x01(\tR\awhyHome\x12%\n" +

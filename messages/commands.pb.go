@@ -760,6 +760,11 @@ const (
 	ErrorCode_EDITION_NOT_NAMED ErrorCode = 14
 	// The repository is a local path that the node cannot read, or may not read for the caller.
 	ErrorCode_UNREADABLE_PATH ErrorCode = 30
+	// The call's shard has no quorum. This attempt has stored nothing.
+	ErrorCode_SHARD_LOST ErrorCode = 43
+	// Like SHARD_LOST, but the idempotency key has selected the shard, and another key can select one
+	// that works. Use a new key only if no earlier attempt may have been stored.
+	ErrorCode_KEY_IN_LOST_SHARD ErrorCode = 44
 )
 
 // Enum value maps for ErrorCode.
@@ -777,6 +782,8 @@ var (
 		9:  "UNHANDLED_MESSAGE",
 		14: "EDITION_NOT_NAMED",
 		30: "UNREADABLE_PATH",
+		43: "SHARD_LOST",
+		44: "KEY_IN_LOST_SHARD",
 	}
 	ErrorCode_value = map[string]int32{
 		"ERROR_CODE_UNSPECIFIED": 0,
@@ -791,6 +798,8 @@ var (
 		"UNHANDLED_MESSAGE":      9,
 		"EDITION_NOT_NAMED":      14,
 		"UNREADABLE_PATH":        30,
+		"SHARD_LOST":             43,
+		"KEY_IN_LOST_SHARD":      44,
 	}
 )
 
@@ -15276,6 +15285,10 @@ type SendCall struct {
 	Accepted      int64                  `protobuf:"varint,913,opt,name=accepted,proto3" json:"accepted,omitempty"`                            // with relay_of: when the first call was accepted, in microseconds
 	Repetition    *Repetition            `protobuf:"bytes,930,opt,name=repetition,proto3" json:"repetition,omitempty"`                         // with relay_of: set if the call is a rerun
 	MailboxKey    *string                `protobuf:"bytes,931,opt,name=mailbox_key,json=mailboxKey,proto3,oneof" json:"mailbox_key,omitempty"` // with relay_of: the key that the first call got, unless it is a method
+	Plug          string                 `protobuf:"bytes,943,opt,name=plug,proto3" json:"plug,omitempty"`                                     // with relay_of: this and the next three are as in Call; from Level080 on
+	RoutingKey    string                 `protobuf:"bytes,944,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
+	Tick          int64                  `protobuf:"varint,945,opt,name=tick,proto3" json:"tick,omitempty"`
+	CatchUp       bool                   `protobuf:"varint,946,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15371,6 +15384,34 @@ func (x *SendCall) GetMailboxKey() string {
 		return *x.MailboxKey
 	}
 	return ""
+}
+
+func (x *SendCall) GetPlug() string {
+	if x != nil {
+		return x.Plug
+	}
+	return ""
+}
+
+func (x *SendCall) GetRoutingKey() string {
+	if x != nil {
+		return x.RoutingKey
+	}
+	return ""
+}
+
+func (x *SendCall) GetTick() int64 {
+	if x != nil {
+		return x.Tick
+	}
+	return 0
+}
+
+func (x *SendCall) GetCatchUp() bool {
+	if x != nil {
+		return x.CatchUp
+	}
+	return false
 }
 
 // AppendItems commits items and a checkpoint of a running attempt, which keeps its lease. The reply is
@@ -25950,7 +25991,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06shards\x18\x8e\a \x01(\fR\x06shards\x12\x15\n" +
 	"\x05match\x18\x98\a \x01(\tR\x05matchB\n" +
 	"\n" +
-	"\b_refusal\"\xd4\x02\n" +
+	"\b_refusal\"\xbc\x03\n" +
 	"\bSendCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -25963,7 +26004,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"repetition\x18\xa2\a \x01(\v2\x13.flow.v1.RepetitionR\n" +
 	"repetition\x12%\n" +
 	"\vmailbox_key\x18\xa3\a \x01(\tH\x00R\n" +
-	"mailboxKey\x88\x01\x01:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01B\x0e\n" +
+	"mailboxKey\x88\x01\x01\x12\x13\n" +
+	"\x04plug\x18\xaf\a \x01(\tR\x04plug\x12 \n" +
+	"\vrouting_key\x18\xb0\a \x01(\tR\n" +
+	"routingKey\x12\x13\n" +
+	"\x04tick\x18\xb1\a \x01(\x03R\x04tick\x12\x1a\n" +
+	"\bcatch_up\x18\xb2\a \x01(\bR\acatchUp:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01B\x0e\n" +
 	"\f_mailbox_key\"\xc5\x01\n" +
 	"\vAppendItems\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
@@ -26848,7 +26894,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bINTERNAL\x10\b\x12\f\n" +
 	"\bDEADLINE\x10\t\x12\b\n" +
 	"\x04GONE\x10\n" +
-	"*\x87\x02\n" +
+	"*\xae\x02\n" +
 	"\tErrorCode\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10UPGRADE_REQUIRED\x10\x01\x12\x10\n" +
@@ -26861,7 +26907,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\fSTALE_SHARDS\x10\b\x12\x15\n" +
 	"\x11UNHANDLED_MESSAGE\x10\t\x12\x15\n" +
 	"\x11EDITION_NOT_NAMED\x10\x0e\x12\x13\n" +
-	"\x0fUNREADABLE_PATH\x10\x1e*>\n" +
+	"\x0fUNREADABLE_PATH\x10\x1e\x12\x0e\n" +
+	"\n" +
+	"SHARD_LOST\x10+\x12\x15\n" +
+	"\x11KEY_IN_LOST_SHARD\x10,*>\n" +
 	"\x05Again\x12\r\n" +
 	"\tAGAIN_NOT\x10\x00\x12\x12\n" +
 	"\x0eAGAIN_REPEATED\x10\x01\x12\x12\n" +

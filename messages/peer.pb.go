@@ -10647,6 +10647,7 @@ type ActorTransit struct {
 	BusyAt       uint32                 `protobuf:"varint,6,opt,name=busy_at,json=busyAt,proto3" json:"busy_at,omitempty"`                   // the partition that has reported it as busy
 	Receiving    bool                   `protobuf:"varint,7,opt,name=receiving,proto3" json:"receiving,omitempty"`                           // its copy has arrived, but the former owner still has one
 	Wanted       bool                   `protobuf:"varint,8,opt,name=wanted,proto3" json:"wanted,omitempty"`                                 // a call waits for it at its next owner; from Level080 on
+	BusySince    int64                  `protobuf:"varint,21,opt,name=busy_since,json=busySince,proto3" json:"busy_since,omitempty"`         // when it was last reported as busy, in microseconds; from Level080 on
 	// The remaining fields are for mailbox keys.
 	Invited       []uint32 `protobuf:"varint,9,rep,packed,name=invited,proto3" json:"invited,omitempty"`          // the owners under these routes relay the key's calls here
 	Recalled      bool     `protobuf:"varint,10,opt,name=recalled,proto3" json:"recalled,omitempty"`              // the next owner has been asked to stop that
@@ -10739,6 +10740,13 @@ func (x *ActorTransit) GetWanted() bool {
 		return x.Wanted
 	}
 	return false
+}
+
+func (x *ActorTransit) GetBusySince() int64 {
+	if x != nil {
+		return x.BusySince
+	}
+	return 0
 }
 
 func (x *ActorTransit) GetInvited() []uint32 {
@@ -10885,6 +10893,7 @@ type ShardMove struct {
 	ReleasedFrom  map[uint32]uint64 `protobuf:"bytes,11,rep,name=released_from,json=releasedFrom,proto3" json:"released_from,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	LowSpace      []uint32          `protobuf:"varint,12,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"` // the partitions for whose disks some of its actors wait
 	Held          int64             `protobuf:"varint,13,opt,name=held,proto3" json:"held,omitempty"`                                // the calls that wait here for the keys in MoveQuery.actor_ids, up to a limit
+	BusyFor       int64             `protobuf:"varint,25,opt,name=busy_for,json=busyFor,proto3" json:"busy_for,omitempty"`           // milliseconds since the earliest ActorTransit.busy_since of those in busy
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11006,6 +11015,13 @@ func (x *ShardMove) GetLowSpace() []uint32 {
 func (x *ShardMove) GetHeld() int64 {
 	if x != nil {
 		return x.Held
+	}
+	return 0
+}
+
+func (x *ShardMove) GetBusyFor() int64 {
+	if x != nil {
+		return x.BusyFor
 	}
 	return 0
 }
@@ -11895,7 +11911,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\n" +
 	"next_entry\x18\x03 \x01(\fR\tnextEntry\x12+\n" +
 	"\x11next_notification\x18\x04 \x01(\x04R\x10nextNotification\x12\x12\n" +
-	"\x04sent\x18\x05 \x01(\bR\x04sent\"\xbe\x02\n" +
+	"\x04sent\x18\x05 \x01(\bR\x04sent\"\xdd\x02\n" +
 	"\fActorTransit\x12\x16\n" +
 	"\x06leaves\x18\x01 \x01(\rR\x06leaves\x12\x16\n" +
 	"\x06frozen\x18\x02 \x01(\bR\x06frozen\x12\x18\n" +
@@ -11904,7 +11920,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\aawaited\x18\x05 \x03(\rR\aawaited\x12\x17\n" +
 	"\abusy_at\x18\x06 \x01(\rR\x06busyAt\x12\x1c\n" +
 	"\treceiving\x18\a \x01(\bR\treceiving\x12\x16\n" +
-	"\x06wanted\x18\b \x01(\bR\x06wanted\x12\x18\n" +
+	"\x06wanted\x18\b \x01(\bR\x06wanted\x12\x1d\n" +
+	"\n" +
+	"busy_since\x18\x15 \x01(\x03R\tbusySince\x12\x18\n" +
 	"\ainvited\x18\t \x03(\rR\ainvited\x12\x1a\n" +
 	"\brecalled\x18\n" +
 	" \x01(\bR\brecalled\x12 \n" +
@@ -11914,7 +11932,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1b\n" +
 	"\tactor_ids\x18\x03 \x03(\tR\bactorIds\"&\n" +
 	"\fAppliedQuery\x12\x16\n" +
-	"\x06sender\x18\x01 \x01(\rR\x06sender\"\xa5\x04\n" +
+	"\x06sender\x18\x01 \x01(\rR\x06sender\"\xc0\x04\n" +
 	"\tShardMove\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x16\n" +
 	"\x06moving\x18\x02 \x01(\bR\x06moving\x12\x12\n" +
@@ -11930,7 +11948,8 @@ const file_messages_peer_proto_rawDesc = "" +
 	"releasedTo\x12I\n" +
 	"\rreleased_from\x18\v \x03(\v2$.flow.v1.ShardMove.ReleasedFromEntryR\freleasedFrom\x12\x1b\n" +
 	"\tlow_space\x18\f \x03(\rR\blowSpace\x12\x12\n" +
-	"\x04held\x18\r \x01(\x03R\x04held\x1a=\n" +
+	"\x04held\x18\r \x01(\x03R\x04held\x12\x19\n" +
+	"\bbusy_for\x18\x19 \x01(\x03R\abusyFor\x1a=\n" +
 	"\x0fReleasedToEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\rR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\x1a?\n" +

@@ -89,3 +89,8 @@ func HeldBack(class *messages.ClassShards) string {
 func IsStuck(class *messages.ClassShards) bool {
 	return len(class.MovingFrom) > 0 && class.Idle > time.Minute.Milliseconds()
 }
+
+// IsHeldBackLong reports whether a call has kept an actor from moving for a minute.
+func IsHeldBackLong(class *messages.ClassShards) bool {
+	return class.HeldBackFor > time.Minute.Milliseconds()
+}

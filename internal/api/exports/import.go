@@ -2,7 +2,6 @@ package exports
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -10,11 +9,13 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/archive/export"
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/node/query/selection"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model/classes"
 	"github.com/elasticcode/flow/internal/state/model/erasures"
 	"github.com/elasticcode/flow/internal/state/partition/actorimport"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -28,6 +29,9 @@ const (
 
 // maxPause limits the pause after a command, which may have waited for an election.
 const maxPause = 100 * time.Millisecond
+
+// movePause is the delay before actors that were between two shards are written again.
+const movePause = 250 * time.Millisecond
 
 // Import creates or replaces a batch of actors.
 func (s *Service) Import(ctx context.Context, request *connect.Request[messages.ImportRequest]) (*connect.Response[messages.ImportResponse], error) {
@@ -68,28 +72,72 @@ func (s *Service) importActors(ctx context.Context, m *messages.ImportRequest) (
 	if response.Results, err = s.compare(ctx, class, m, actors); err != nil || m.DryRun {
 		return response, err
 	}
-	var changed []*messages.ActorData
-	var results []*messages.ImportResult
-	ids := make([]string, len(actors))
-	for i, a := range actors {
-		ids[i] = a.ActorId
+	var changed []change
+	for i, r := range response.Results {
+		if r.Outcome != messages.ImportOutcome_IMPORT_IDENTICAL && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
+			changed = append(changed, change{actors[i], r})
+		}
 	}
-	holderOf, err := class.Locate(ctx, s.reads, ids)
-	if err != nil {
-		return nil, err
+	counts := new(messages.ImportCounts)
+	return response, s.audit(ctx, class, m, counts, s.writeAll(ctx, class, m, changed, counts))
+}
+
+// change is an actor to write, and its result in the response.
+type change struct {
+	actor  *messages.ActorData
+	result *messages.ImportResult
+}
+
+func actorsOf(changes []change) []*messages.ActorData {
+	actors := make([]*messages.ActorData, len(changes))
+	for i, c := range changes {
+		actors[i] = c.actor
 	}
-	for _, owner := range class.Shards().Holders() {
-		first := len(changed)
-		for i, r := range response.Results {
-			if holderOf(actors[i].ActorId) == owner && r.Outcome != messages.ImportOutcome_IMPORT_IDENTICAL && r.Outcome != messages.ImportOutcome_IMPORT_DIFFERENT {
-				changed, results = append(changed, actors[i]), append(results, r)
+	return actors
+}
+
+// writeAll writes each actor where it is. It waits for those that are between two shards, while their move advances.
+func (s *Service) writeAll(ctx context.Context, class *selection.Class, m *messages.ImportRequest, changes []change, counts *messages.ImportCounts) error {
+	var handovers uint64
+	for advanced := time.Now(); ; {
+		ids := make([]string, len(changes))
+		for i, c := range changes {
+			ids[i] = c.actor.ActorId
+		}
+		holderOf, err := class.Locate(ctx, s.reads, ids)
+		if err != nil {
+			return err
+		}
+		byHolder := map[messages.GroupID][]change{}
+		for _, c := range changes {
+			byHolder[holderOf(c.actor.ActorId)] = append(byHolder[holderOf(c.actor.ActorId)], c)
+		}
+		for _, holder := range class.Shards().Holders() {
+			if err := s.bringBlobs(ctx, holder, m.Uploads, actorsOf(byHolder[holder])); err != nil {
+				return err
 			}
 		}
-		if err := s.bringBlobs(ctx, owner, m.Uploads, changed[first:]); err != nil {
-			return nil, err
+		changes = nil
+		for _, holder := range class.Shards().Holders() {
+			moving, err := s.write(ctx, class, holder, m, byHolder[holder], counts)
+			if changes = append(changes, moving...); err != nil {
+				return err
+			}
+		}
+		if len(changes) == 0 {
+			return nil
+		}
+		survey, err := class.Survey(ctx, s.reads, opImport)
+		if err != nil {
+			return err
+		}
+		if survey.Handovers != handovers {
+			handovers, advanced = survey.Handovers, time.Now()
+		}
+		if time.Since(advanced) > rpc.Patience || !wake.After(ctx, movePause) {
+			return class.Shards().Unsettled(opImport)
 		}
 	}
-	return response, s.write(ctx, class, holderOf, m, changed, results)
 }
 
 // compare returns the outcomes for the actors as they are now. The partition decides again when it writes one.
@@ -133,23 +181,23 @@ func (s *Service) compare(ctx context.Context, class *selection.Class, m *messag
 	return results, err
 }
 
-// write proposes the actors in small commands, updates their results, and adds the counts to the audit log.
-// The actors of each partition must be adjacent.
-func (s *Service) write(ctx context.Context, class *selection.Class, holderOf func(id string) messages.GroupID, m *messages.ImportRequest, actors []*messages.ActorData, results []*messages.ImportResult) (err error) {
-	counts := new(messages.ImportCounts)
-	for len(actors) > 0 && err == nil {
+// write proposes a partition's actors in small commands, and updates their results and the counts. It returns the
+// changes that a move has prevented.
+func (s *Service) write(ctx context.Context, class *selection.Class, holder messages.GroupID, m *messages.ImportRequest, changes []change, counts *messages.ImportCounts) (moving []change, _ error) {
+	for actors := actorsOf(changes); len(actors) > 0; {
 		n, began := commandSize(actors), time.Now()
 		if m.Together {
 			n = len(actors)
 		}
-		owner := holderOf(actors[0].ActorId)
-		if other := slices.IndexFunc(actors[:n], func(a *messages.ActorData) bool { return holderOf(a.ActorId) != owner }); other > 0 {
-			n = other
+		written, err := s.propose(ctx, holder, &messages.ImportActors{Processor: class.Processor.Id, Class: class.Name, ReplaceUntil: m.ReplaceUntil, Actors: actors[:n], Together: m.Together})
+		if shard.IsMoving(err) {
+			moving = append(moving, changes[:n]...)
+		} else if err != nil {
+			return nil, err
 		}
-		var written []*messages.ImportResult
-		written, err = s.propose(ctx, owner, &messages.ImportActors{Processor: class.Processor.Id, Class: class.Name, ReplaceUntil: m.ReplaceUntil, Actors: actors[:n], Together: m.Together})
 		for i, r := range written {
-			results[i].Outcome, results[i].Attribute, results[i].Generation = r.Outcome, r.Attribute, r.Generation
+			result := changes[i].result
+			result.Outcome, result.Attribute, result.Generation = r.Outcome, r.Attribute, r.Generation
 			switch r.Outcome {
 			case messages.ImportOutcome_IMPORT_CREATED:
 				counts.Created++
@@ -157,9 +205,14 @@ func (s *Service) write(ctx context.Context, class *selection.Class, holderOf fu
 				counts.Replaced++
 			}
 		}
-		actors, results = actors[n:], results[n:]
+		actors, changes = actors[n:], changes[n:]
 		time.Sleep(min(time.Since(began), maxPause)) // leaves half of the partition's time to its calls
 	}
+	return moving, nil
+}
+
+// audit adds the counts of an import to the audit log. It returns the import's error, or else its own.
+func (s *Service) audit(ctx context.Context, class *selection.Class, m *messages.ImportRequest, counts *messages.ImportCounts, err error) error {
 	if counts.Created+counts.Replaced == 0 {
 		return err
 	}

@@ -28,13 +28,18 @@ func (c *slowCluster) Propose(_ context.Context, _ messages.GroupID, m proto.Mes
 	return new(messages.Reply), nil, nil
 }
 
-func inOnePartition(string) messages.GroupID { return 1 }
+func changesOf(actors []*messages.ActorData) (changes []change) {
+	for _, a := range actors {
+		changes = append(changes, change{actor: a})
+	}
+	return changes
+}
 
 func TestImportPausesAfterEachSmallCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster, actors := &slowCluster{began: time.Now()}, slices.Repeat([]*messages.ActorData{{}}, 70)
 		class := &selection.Class{Processor: &messages.Object{Spec: &messages.Object_Processor{Processor: new(messages.Processor)}}}
-		err := New(cluster, nil, nil, nil).write(t.Context(), class, inOnePartition, new(messages.ImportRequest), actors, make([]*messages.ImportResult, len(actors)))
+		_, err := New(cluster, nil, nil, nil).write(t.Context(), class, 1, new(messages.ImportRequest), changesOf(actors), nil)
 		if want := []string{"0s 32", "20ms 32", "40ms 6"}; err != nil || !slices.Equal(cluster.commands, want) {
 			t.Errorf("got the commands %q and %v, want %q", cluster.commands, err, want)
 		}
@@ -61,7 +66,7 @@ func TestCommandsHaveAsManyActorsAsFit(t *testing.T) {
 			class := &selection.Class{Processor: &messages.Object{Spec: &messages.Object_Processor{Processor: new(messages.Processor)}}}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond) // the client leaves during the first command
 			defer cancel()
-			err := New(cluster, nil, nil, nil).write(ctx, class, inOnePartition, &messages.ImportRequest{Together: c.together}, actors, make([]*messages.ImportResult, len(actors)))
+			_, err := New(cluster, nil, nil, nil).write(ctx, class, 1, &messages.ImportRequest{Together: c.together}, changesOf(actors), nil)
 			if (err == nil) != c.together || !slices.Equal(cluster.commands, []string{fmt.Sprint("0s ", c.want)}) {
 				t.Errorf("case %d: got %q and %v, want one command with %d actors", i, cluster.commands, err, c.want)
 			}

@@ -70,6 +70,7 @@ func (o *Service) describeMove(ctx context.Context, class shardquery.Class, all 
 		if info.Actors[i] = m.GetActors(); mayList {
 			info.HeldBack = append(info.HeldBack, m.GetBusy()...)
 		}
+		info.HeldBackFor = max(info.HeldBackFor, m.GetBusyFor())
 		info.LowSpace = append(info.LowSpace, m.GetLowSpace()...)
 		if int(m.GetVersion()) == len(class.Route.GetWidths()) {
 			idle = append(idle, m.GetIdle())

@@ -17,9 +17,9 @@ import (
 
 const (
 	// copyTimeout is how long a shard has to apply a copy. Home then marks the copy, and clocks decide instead.
-	copyTimeout = 2 * time.Second
+	copyTimeout = 2*time.Second - unmarkedTimeout
 	// unmarkedTimeout is how long home's courier can still try to deliver a copy that it has read before the mark.
-	unmarkedTimeout = outbox.DeliveryTimeout
+	unmarkedTimeout = 5 * outbox.ReplaceInterval
 
 	minCopyPoll = 250 * time.Microsecond
 	maxCopyPoll = 50 * time.Millisecond

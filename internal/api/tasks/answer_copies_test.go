@@ -39,8 +39,8 @@ func TestAnAnswerIsAcknowledgedWhenNoUnmarkedCopyIsOnItsWay(t *testing.T) {
 	}{
 		{0, 0, 0},
 		{time.Second, time.Second, 0},
-		{3 * time.Second, 3 * time.Second, 1},
-		{time.Hour, copyTimeout + unmarkedTimeout, 1},
+		{1900 * time.Millisecond, 1900 * time.Millisecond, 1},
+		{time.Hour, 2 * time.Second, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cluster := &lateShards{began: time.Now(), delays: map[uint32]time.Duration{3: c.delay}}

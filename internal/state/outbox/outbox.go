@@ -44,8 +44,8 @@ func setNumber(tx kv.Tx, key []byte, n uint64) {
 	tx.Set(key, binary.BigEndian.AppendUint64(nil, n))
 }
 
-// DeliveryTimeout is how long a courier tries to deliver the messages that it has read, before it reads them again.
-const DeliveryTimeout = 5 * time.Second
+// ReplaceInterval is how often a courier checks whether Replace has changed a message that it is delivering.
+const ReplaceInterval = 50 * time.Millisecond
 
 // Message is one entry of a stream.
 type Message struct {

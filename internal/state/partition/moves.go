@@ -1,6 +1,7 @@
 package partition
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -39,7 +40,12 @@ func DescribeMove(view kv.View, q *messages.MoveQuery, now int64) *messages.Shar
 			}
 		}
 		for _, id := range c.InTransit(view, nil, maxTransits) {
-			if t := c.Transit(view, id); t.Leaves != 0 && t.ReportedBusy != 0 && !t.Frozen && len(m.Busy) < maxBusy {
+			t := c.Transit(view, id)
+			if t.Leaves == 0 || t.ReportedBusy == 0 || t.Frozen {
+				continue
+			}
+			since := cmp.Or(t.BusySince, c.Advanced) // earlier levels store no time
+			if m.BusyFor = max(m.BusyFor, (now-since)/1000); len(m.Busy) < maxBusy {
 				m.Busy = append(m.Busy, id)
 			}
 		}

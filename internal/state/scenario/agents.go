@@ -136,7 +136,7 @@ func (w *world) grantSlots(n *node, assignments []model.Assignment) (changed boo
 				}
 				assigned[name] = true
 				grant := &messages.Grant{Session: n.session(), Slot: name, Processor: a.Processor.Id, Commit: p.ResolvedCommit, Window: 1, Node: n.info.Name}
-				if s := n.slots[name]; s == nil || !proto.Equal(s.planned, grant) {
+				if s := n.slots[name]; (s == nil || !proto.Equal(s.planned, grant)) && !w.isStopped(w.groups[partition]) {
 					n.slots[name] = &slot{partition: w.groups[partition], planned: grant, granted: grant}
 					w.must(w.groups[partition], grant)
 					changed = true

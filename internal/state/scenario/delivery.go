@@ -55,7 +55,7 @@ func (w *world) deliverAll() (delivered bool) {
 	for _, from := range w.groups {
 		for _, to := range w.groups {
 			s := stream{from, to}
-			if pending := s.pending(); len(pending) > 0 && !w.delayed[s] && s != w.slowStream() {
+			if pending := s.pending(); len(pending) > 0 && !w.delayed[s] && s != w.slowStream() && !w.isStopped(from) && !w.isStopped(to) {
 				w.send(s, pending)
 				w.acknowledge(s, pending)
 				delivered = true

@@ -102,7 +102,7 @@ func (w *world) nextTimer(limit int64) int64 {
 // fireTimers gives a tick to each partition that has a due timer, and reports whether there was one.
 func (w *world) fireTimers() (fired bool) {
 	for _, g := range w.partitions() {
-		if at, ok := partition.NextTimer(g.state); ok && at <= w.now {
+		if at, ok := partition.NextTimer(g.state); ok && at <= w.now && !w.isStopped(g) {
 			w.must(g, &messages.Tick{})
 			fired = true
 		}

@@ -16,7 +16,6 @@ type relayRule string
 
 const (
 	carried  relayRule = "the leader has the follower's value"
-	lost     relayRule = "only the follower has it, although users see the leader"
 	own      relayRule = "each call has its own, or the leader's shard derives it again"
 	later    relayRule = "a call is relayed before it has this field"
 	excluded relayRule = "a call with this field is not relayed"
@@ -24,8 +23,8 @@ const (
 
 // relayRules classifies the fields of Call. If a sender sets a new field, sendLeader must carry it.
 var relayRules = map[relayRule]string{
-	carried: "socket name owner size tracking parent taskparent flowparent trace step replaces hops priority policy tags run_tags arguments mailbox_key",
-	lost:    "plug routing_key tick catch_up",
+	carried: "socket name owner size tracking parent taskparent flowparent trace step replaces hops priority policy tags run_tags arguments mailbox_key " +
+		"plug routing_key tick catch_up",
 	own: `id received seq content relay_of asked blocking kind not_before deadline_at scope shares_deadline hides_tags keyed_by_run_tags
 		lastupdated events state large held leader waiting cause awaits input max_retries written batch_limit`,
 	later: `paused permit retry_at ticket group needed_version unprepared_on shared_limit limit_key limit_queue started session slot commit node
@@ -35,6 +34,10 @@ var relayRules = map[relayRule]string{
 		joined rerun again repaired_as paused_by_parent batch batch_seq leased_batch`,
 	excluded: "parents arrivals reminder same_commit plugs_of",
 }
+
+// comparedElsewhere lists the carried fields that the calls of this test lack. relays.txt has hops, and twins compare
+// the origins in their exports.
+var comparedElsewhere = []protoreflect.Name{"hops", "plug", "routing_key", "catch_up"}
 
 func TestEachFieldOfACallDeclaresWhetherARelayCarriesIt(t *testing.T) {
 	fields := new(messages.Call).ProtoReflect().Descriptor().Fields()
@@ -60,7 +63,7 @@ func TestEachFieldOfACallDeclaresWhetherARelayCarriesIt(t *testing.T) {
 		}
 		for f, value := range all[i].ProtoReflect().Range {
 			isEqual := value.Equal(leader.ProtoReflect().Get(f))
-			if rule := declared[f.Name()]; rule == carried && !isEqual && f.Name() != "step" || rule == lost && isEqual || rule == excluded {
+			if rule := declared[f.Name()]; rule == carried && !isEqual && f.Name() != "step" || rule == excluded {
 				t.Errorf("%s is %v in a follower and %v in its leader, but its rule is: %s", f.Name(), value, leader.ProtoReflect().Get(f), rule)
 			}
 			isCompared[f.Name()] = true
@@ -76,7 +79,7 @@ func TestEachFieldOfACallDeclaresWhetherARelayCarriesIt(t *testing.T) {
 		switch name := fields.Get(i).Name(); {
 		case declared[name] == "":
 			t.Errorf("the field %s of Call needs a rule in relayRules", name)
-		case (declared[name] == carried && name != "hops" || name == "tick") && !isCompared[name]: // relays.txt has hops
+		case declared[name] == carried && !isCompared[name] && !slices.Contains(comparedElsewhere, name):
 			t.Errorf("no relayed call of this test has the field %s", name)
 		}
 	}

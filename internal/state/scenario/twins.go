@@ -28,6 +28,11 @@ type variant struct {
 	// The messages from one partition to another arrive one at a time, and only when nothing else is left to do.
 	// Those of a raise arrive after the next command, if that does not wait for moves. Zero selects no stream.
 	slow [2]messages.GroupID
+
+	// This partition stops whenever the network has work, until the others have done all that they can without it. It
+	// then neither sends nor receives messages, gets no slots, and fires no timers.
+	// Zero selects none.
+	stopped messages.GroupID
 }
 
 const never = -1
@@ -40,6 +45,9 @@ func (v variant) String() string {
 	if v.slow[0] != 0 {
 		text += fmt.Sprintf(" and late messages from p%d to p%d", v.slow[0], v.slow[1])
 	}
+	if v.stopped != 0 {
+		text += fmt.Sprintf(" and p%d stopped", v.stopped)
+	}
 	return text
 }
 
@@ -47,8 +55,10 @@ func (v variant) String() string {
 type twin struct {
 	variant
 	hasShards bool
+	isStopped bool                                // variant.stopped is not running now
 	reusedKey bool                                // the current command has sent a known key to another shard
 	hints     map[string][]string                 // the original's callNames.bySignature
+	exported  []string                            // by the previous command
 	leaders   map[messages.CallID]messages.CallID // of relayed calls
 }
 
@@ -91,7 +101,7 @@ func twinCount() int {
 }
 
 // variants returns up to n twins of some commands, which the test's name selects. They alternate between shards
-// from the start, with each slow stream, and a raise before each command.
+// from the start, with each slow stream or stopped shard, and a raise before each command.
 func variants(t *testing.T, commands []played, n int) []variant {
 	var streams [][2]messages.GroupID
 	for from := range messages.GroupID(twinShards) {
@@ -109,10 +119,15 @@ func variants(t *testing.T, commands []played, n int) []variant {
 	for _, i := range random.Perm(len(streams)) {
 		kinds[0] = append(kinds[0], variant{slow: streams[i]})
 	}
+	for _, i := range random.Perm(twinShards) {
+		kinds[0] = slices.Insert(kinds[0], random.IntN(len(kinds[0])+1), variant{stopped: messages.GroupID(i + 1)})
+	}
 	deployed := slices.IndexFunc(commands, func(p played) bool { return p.line.Name == "deploy" })
 	for _, at := range random.Perm(len(commands)) {
 		if at > deployed {
-			kinds[1] = append(kinds[1], variant{raiseAt: at, slow: streams[random.IntN(len(streams))]})
+			v := kinds[0][random.IntN(len(kinds[0]))]
+			v.raiseAt = at
+			kinds[1] = append(kinds[1], v)
 		}
 	}
 	var chosen []variant
@@ -170,9 +185,10 @@ func (w *world) newTwin(v variant) *world {
 
 // outcome is what a command has changed in a twin.
 type outcome struct {
-	lines   []string // sorted, because partitions have no order
-	running int      // calls, afterwards
-	err     error    // the command could not be played
+	lines    []string // sorted, because partitions have no order
+	exported []string // the new records of an export, sorted
+	running  int      // calls, afterwards
+	err      error    // the command could not be played
 }
 
 // mismatch is the first command whose outcome depends on shards.
@@ -192,8 +208,11 @@ func (m *mismatch) String() string {
 
 func (w *world) firstMismatch(commands []played, want []outcome) *mismatch {
 	for i, p := range commands {
-		if got := w.playInTwin(i, p); got.err != nil || !slices.Equal(got.lines, want[i].lines) {
-			return &mismatch{twin: w, line: p.line, got: got, want: want[i], extra: subtract(got.lines, want[i].lines), missing: subtract(want[i].lines, got.lines)}
+		got := w.playInTwin(i, p)
+		for _, lines := range [][2][]string{{got.lines, want[i].lines}, {got.exported, want[i].exported}} {
+			if got.err != nil || !slices.Equal(lines[0], lines[1]) {
+				return &mismatch{twin: w, line: p.line, got: got, want: want[i], extra: subtract(lines[0], lines[1]), missing: subtract(lines[1], lines[0])}
+			}
 		}
 	}
 	return nil
@@ -221,6 +240,7 @@ func (w *world) playInTwin(index int, p played) (o outcome) {
 			w.output = nil
 		}
 		o.lines = slices.Sorted(slices.Values(w.Changes()))
+		o.exported = slices.Sorted(slices.Values(w.exportChanges()))
 		for _, g := range w.groups {
 			script.Check(g.checkInvariants())
 		}
@@ -281,4 +301,24 @@ func (w *world) deliverSlow() bool {
 	w.send(s, first)
 	w.acknowledge(s, first)
 	return true
+}
+
+// isStopped reports whether a twin has stopped a group.
+func (w *world) isStopped(g *group) bool {
+	return w.twin != nil && w.twin.isStopped && g.id == w.twin.stopped
+}
+
+// stopShard stops the twin's partition, if it has one to stop.
+func (w *world) stopShard() {
+	if w.twin != nil {
+		w.twin.isStopped = w.twin.stopped != 0
+	}
+}
+
+// resumeShard reverses stopShard, and reports whether a partition was stopped.
+func (w *world) resumeShard() (resumed bool) {
+	if w.twin != nil {
+		resumed, w.twin.isStopped = w.twin.isStopped, false
+	}
+	return resumed
 }

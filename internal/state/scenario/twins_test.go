@@ -101,21 +101,16 @@ func TestTheManualListsTheDifferences(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	parts := strings.Split(string(text), header)
-	if len(parts) != 3 {
-		t.Fatalf("%s must have one table for the permanent differences, and one for the temporary ones", path)
+	before, table, ok := strings.Cut(string(text), header)
+	if !ok {
+		t.Fatalf("%s has no table of differences", path)
 	}
-	for i, temporary := range []bool{false, true} {
-		rows := ""
-		for _, d := range shard.Differences {
-			if d.Temporary == temporary {
-				rows += fmt.Sprintf("| %s | %s |\n", d.Subject, d.Text)
-			}
-		}
-		_, rest, _ := strings.Cut(parts[i+1], "\n\n")
-		parts[i+1] = rows + "\n" + rest
+	want := before + header
+	for _, d := range shard.Differences {
+		want += fmt.Sprintf("| %s | %s |\n", d.Subject, d.Text)
 	}
-	want := strings.Join(parts, header)
+	_, rest, _ := strings.Cut(table, "\n\n")
+	want += "\n" + rest
 	if flag.Lookup("rewrite").Value.String() == "true" {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)

@@ -73,8 +73,9 @@ const maxRounds = 2000
 
 // settle does what the leaders and agents would do now, until nothing is left.
 func (w *world) settle() {
+	w.stopShard()
 	for range maxRounds {
-		busy := w.deliverAll() || w.leadModel() || w.runAgents() || w.fireTimers() || w.fireSchedules() || w.deliverSlow()
+		busy := w.deliverAll() || w.leadModel() || w.runAgents() || w.fireTimers() || w.fireSchedules() || w.deliverSlow() || w.resumeShard()
 		if !busy {
 			return
 		}

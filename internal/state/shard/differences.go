@@ -1,14 +1,11 @@
 package shard
 
-// Difference is a way in which users can tell that a processor has shards.
+// Difference is a way in which users can tell that a processor has shards. Equality would make the shards wait for
+// each other.
 type Difference struct {
 	Name    string
 	Subject string
 	Text    string // Markdown for docs/operations/shards.md
-
-	// Temporary marks a fault that has not been fixed yet. The other differences stay, because equality would
-	// make the shards wait for each other.
-	Temporary bool
 
 	// Test names a test that shows the difference, if the twins of package scenario cannot.
 	Test string
@@ -60,10 +57,4 @@ var Differences = []Difference{
 		Text: "A source pauses when any shard has too many waiting calls, so three shards can hold three times as many."},
 	{Name: "deadlocks", Subject: "Calls in different shards that wait for each other",
 		Text: "One call fails with `deadlock` after a second or two, and it may be another one than without shards."},
-
-	{Name: "lanes", Temporary: true, Subject: "The API method [`Tasks/Send`](../reference/api.md#taskssend)", Test: "TestNoItemOfASpreadLaneSucceedsAfterOneThatMustBeResent",
-		Text: "If an item must be resent, the request's later items for the same socket are skipped or fail with `UNAVAILABLE`, also in other shards. " +
-			"Resend them with the same idempotency keys."},
-	{Name: "origins", Temporary: true, Subject: "A [relayed call](#relayed-calls)", Test: "TestEachFieldOfACallDeclaresWhetherARelayCarriesIt",
-		Text: "Only the first call shows the plug, routing key or scheduled time that it came from."},
 }

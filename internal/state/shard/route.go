@@ -83,10 +83,14 @@ func ForKey(owners []uint32, id messages.CallID) messages.GroupID {
 // ForActor returns the owner of an actor.
 func ForActor(owners []uint32, id string) messages.GroupID { return BucketOfActor(id).Owner(owners) }
 
-// ForChild returns the owner of a call that an actor or a durable function sends to a spread socket. A child of
-// the same processor stays in its parent's shard. Other children follow the hash of their parent and their number.
+// LocalRequests is the last request of a parent whose child stays in the parent's shard. A small function then needs
+// no messages between shards, and a large fan-out uses the storage of all.
+const LocalRequests = 64
+
+// ForChild returns the owner of a call that an actor or a durable function sends to a spread socket. An early child
+// of the same processor stays in its parent's shard. Other children follow the hash of their parent and their number.
 func ForChild(r *messages.Route, sameProcessor bool, parent messages.CallID, number uint32) messages.GroupID {
-	if sameProcessor {
+	if sameProcessor && number <= LocalRequests {
 		return parent.Partition()
 	}
 	return ForKey(Owners(r), messages.StepID(parent, number, 0, 0))

@@ -347,6 +347,8 @@ export interface SendRequest {
   items?: SendItem[];
   timeout?: string;
   details?: boolean;
+  byShard?: boolean;
+  parkedShards?: string[];
 }
 
 export interface SendItem {
@@ -367,6 +369,7 @@ export interface SendResult {
   skipped?: boolean;
   state?: string;
   position?: Position;
+  shard?: string;
 }
 
 export interface ErrorInfo {
@@ -394,7 +397,7 @@ export interface Location {
   column?: number;
 }
 
-export type ErrorCode = "ERROR_CODE_UNSPECIFIED" | "UPGRADE_REQUIRED" | "SPREAD_CLASS" | "NO_EVENT_AWAITED" | "OTHER_EVENT_AWAITED" | "ACTOR_MOVING" | "ACTOR_MOVED" | "STALE_ROUTE" | "STALE_SHARDS" | "UNHANDLED_MESSAGE" | "EDITION_NOT_NAMED" | "UNREADABLE_PATH";
+export type ErrorCode = "ERROR_CODE_UNSPECIFIED" | "UPGRADE_REQUIRED" | "SPREAD_CLASS" | "NO_EVENT_AWAITED" | "OTHER_EVENT_AWAITED" | "ACTOR_MOVING" | "ACTOR_MOVED" | "STALE_ROUTE" | "STALE_SHARDS" | "UNHANDLED_MESSAGE" | "EDITION_NOT_NAMED" | "UNREADABLE_PATH" | "SHARD_LOST" | "KEY_IN_LOST_SHARD";
 
 export interface WaitRequest {
   items?: WaitItem[];
@@ -2093,6 +2096,7 @@ export interface ClassShards {
   idle?: string;
   lowSpace?: number[];
   socket?: string;
+  heldBackFor?: string;
 }
 
 export interface GetHistoryRequest {

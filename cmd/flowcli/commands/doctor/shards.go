@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
@@ -41,7 +42,7 @@ func examineShardsInOutage(ctx context.Context, network *client.Client, info *me
 	return slices.Concat(examineUnopenedShards(listed.GetObjects()), examineMoves(listed.GetObjects(), listerOf(ctx, network)), examineCeilings(info, nil, nil))
 }
 
-// examineMoves reports the moves that wait for disk space, do not advance or have not been started.
+// examineMoves reports the moves that wait for disk space, do not advance, are held back or have not been started.
 func examineMoves(processors []*messages.Object, list shardLister) (findings []Finding) {
 	for _, o := range processors {
 		if !shard.IsSharded(o.GetProcessor()) {
@@ -64,6 +65,10 @@ func examineMoves(processors []*messages.Object, list shardLister) (findings []F
 				findings = append(findings, Finding{subject, Warn,
 					fmt.Sprintf("its %s are %s, but the move has not advanced for %d seconds, so their calls wait", members, view.MoveText(class), class.Idle/1000),
 					"a move needs a quorum in every partition; to see which one lacks it, run: flowcli network"})
+			} else if view.IsHeldBackLong(class) {
+				findings = append(findings, Finding{subject, Warn,
+					fmt.Sprintf("unfinished calls have kept %s from moving for up to %v, so their new calls wait", members, time.Duration(class.HeldBackFor/1000)*time.Second),
+					"they move when those calls end or are cancelled; to see them, run: flowcli ls shards " + o.Name})
 			}
 		}
 	}

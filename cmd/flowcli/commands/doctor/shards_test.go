@@ -96,3 +96,14 @@ func TestKeysThatCanSpreadOrHaveStoppedMovingAreReported(t *testing.T) {
 		t.Errorf("got %v, want the advice to repeat --shards, and the stopped move", findings)
 	}
 }
+
+func TestAnActorThatIsHeldBackForLongIsReported(t *testing.T) {
+	shop := &messages.Object{Name: "shop", Spec: &messages.Object_Processor{Processor: &messages.Processor{ShardPartitions: []uint32{1, 2}}}}
+	findings := examineMoves([]*messages.Object{shop}, func(*messages.Object) *messages.ListShardsResponse {
+		return &messages.ListShardsResponse{Classes: []*messages.ClassShards{{Class: "Brief", HeldBackFor: 500}, {Class: "Long", HeldBackFor: 90_500}}}
+	})
+	const want = "unfinished calls have kept actors from moving for up to 1m30s, so their new calls wait"
+	if len(findings) != 1 || findings[0].Details != want {
+		t.Errorf("got %v, want only: %s", findings, want)
+	}
+}

@@ -146,8 +146,12 @@ func (c *Class) scanIn(ctx context.Context, from Querier, owner messages.GroupID
 		previous = a
 		return visit(a, now)
 	}
+	return c.scanPages(ctx, from, owner, visitPresent)
+}
+
+func (c *Class) scanPages(ctx context.Context, from Querier, owner messages.GroupID, visit Visitor) error {
 	for q := new(messages.ActorDataQuery); ; {
-		page, err := c.visitPage(ctx, from, owner, q, visitPresent)
+		page, err := c.visitPage(ctx, from, owner, q, visit)
 		if err != nil || page.Last {
 			return err
 		}
@@ -156,6 +160,11 @@ func (c *Class) scanIn(ctx context.Context, from Querier, owner messages.GroupID
 }
 
 func (c *Class) find(ctx context.Context, from Querier, where *messages.ActorFilter, visit Visitor) error {
+	return c.findIDs(ctx, from, where, func(ids []string) error { return c.Read(ctx, from, ids, nil, visit) })
+}
+
+// findIDs visits the IDs of each page of the actors that a filter selects.
+func (c *Class) findIDs(ctx context.Context, from Querier, where *messages.ActorFilter, visit func(ids []string) error) error {
 	for token := ""; ; {
 		page, err := c.Shards().Actors(ctx, queryOf(from), &messages.ActorsQuery{Rows: messages.MaxPageRows, Where: where, PageToken: token})
 		if errors.Is(err, messages.NotFound) { // a partition learns of a class from its first socket
@@ -167,7 +176,7 @@ func (c *Class) find(ctx context.Context, from Querier, where *messages.ActorFil
 		for _, a := range page.Actors {
 			ids = append(ids, a.ActorId)
 		}
-		if err := c.Read(ctx, from, ids, nil, visit); err != nil {
+		if err := visit(ids); err != nil {
 			return err
 		}
 		if token = page.NextPageToken; token == "" {

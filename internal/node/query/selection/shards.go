@@ -91,22 +91,46 @@ func (s *Selection) CheckRoutes(ctx context.Context, from Querier) error {
 	return nil
 }
 
-// AddLiveClassActors is like AddClassActors for partitions that can change meanwhile. It fails with Unavailable if an
-// actor has changed its shard, because the scan may have missed that actor.
+// AddLiveClassActors is like AddClassActors for partitions that can change meanwhile.
+//
+// A former owner deletes an actor only after its new owner has a copy. So a scan that counts all copies can miss only
+// an actor that changes its shard during that scan, and each route causes at most one such change.
 func (s *Selection) AddLiveClassActors(ctx context.Context, from Querier) error {
 	if s.Class == nil {
 		return nil
 	}
 	before, err := s.Class.Survey(ctx, from, s.op)
-	if err == nil {
-		err = s.AddClassActors(ctx, from)
-	}
 	if err != nil {
 		return err
 	}
-	after, err := s.Class.Survey(ctx, from, s.op)
-	if err == nil && (!before.Consistent || after.Handovers != before.Handovers) {
-		return s.Class.Shards().Unsettled(s.op)
+	for i := 0; !before.Settled && i < len(s.Class.Route.GetWidths()); i++ {
+		if err := s.Class.scanCopies(ctx, from, s.Where, func(id string) error { return s.addClassActor(id, true) }); err != nil {
+			return err
+		}
 	}
+	if err := s.AddClassActors(ctx, from); err != nil {
+		return err
+	}
+	_, err = s.Class.Survey(ctx, from, s.op) // it fails if the class has got another route
 	return err
+}
+
+// scanCopies visits the ID of each copy of an actor that a filter selects, including those that are on their way.
+func (c *Class) scanCopies(ctx context.Context, from Querier, where *messages.ActorFilter, visit func(id string) error) error {
+	if where != nil {
+		return c.findIDs(ctx, from, where, func(ids []string) error {
+			for _, id := range ids {
+				if err := visit(id); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	for _, holder := range c.Shards().Holders() {
+		if err := c.scanPages(ctx, from, holder, func(a *messages.ActorData, _ int64) error { return visit(a.ActorId) }); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -65,7 +65,7 @@ func ImportActors(ctx *apply.Context, c *messages.ImportActors) (*messages.Reply
 	seen := make(map[string]bool, len(c.Actors))
 	for _, a := range c.Actors {
 		if calls.CheckActorHere(ctx, name, a.ActorId) != nil { // it is on its way, or has moved since the sender looked
-			return nil, shard.Unsettled(opImport, c.Class)
+			return nil, shard.Unsettled(opImport, c.Class).WithCode(messages.ErrorCode_ACTOR_MOVING)
 		}
 		if seen[a.ActorId] {
 			return nil, messages.Errorf(messages.Invalid, opImport, subject, "the command has an actor twice")

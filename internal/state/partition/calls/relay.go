@@ -102,6 +102,9 @@ func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 		m.Call.Written = lineage.Written(rec.Call)
 	}
 	m.MailboxKey = relayedKey(ctx, k, rec, m.Call.Arguments)
+	if ctx.Partition.Level >= messages.Level080 {
+		m.Plug, m.RoutingKey, m.Tick, m.CatchUp = rec.Plug, rec.RoutingKey, rec.Tick, rec.CatchUp
+	}
 	if k.Config.Kind.Durable() {
 		m.Accepted = cmp.Or(inbox.Inbox(rec.Seq).Reader(ctx.Tx).Accepted, rec.Received)
 	}

@@ -39,14 +39,18 @@ func ask(ctx *apply.Context, m *messages.Ask) (*messages.Reply, *messages.Error)
 		return reply, refusal
 	}
 	asked := messages.CallIDFrom(m.Answer.GetWorkflow())
+	if heir, ok := remoteHeir(ctx, asked); ok && hasValue(ctx, m.Answer) {
+		if place, stored := call.Find(ctx.Tx, asked); stored { // the ask's own call needs its socket
+			return forwardAsk(ctx, call.At(ctx.Tx, place), heir.Bytes(), m), nil
+		}
+	}
 	place, refusal := findAnswered(ctx, op, asked)
 	if refusal != nil {
 		return nil, refusal
 	}
 	rec := call.At(ctx.Tx, place)
-	if rec.Relayed() && len(m.Answer.Sender) > 0 {
-		forwardAsk(ctx, rec, m)
-		return &messages.Reply{}, nil
+	if rec.Relayed() && len(m.Answer.Sender) > 0 || ctx.Partition.Level >= messages.Level080 && isRelayedRepair(ctx, rec, m.Answer) {
+		return forwardAsk(ctx, rec, rec.Leader, m), nil
 	}
 	if refusal := refuseRelayed(op, rec); refusal != nil {
 		return nil, refusal

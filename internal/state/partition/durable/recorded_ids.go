@@ -68,26 +68,34 @@ func SetHeir(ctx *apply.Context, m *messages.SetHeir) *messages.Reply {
 	return &messages.Reply{}
 }
 
+// remoteHeir returns the only heir of an ID, if that is in another shard and no new call has the same key.
+func remoteHeir(ctx *apply.Context, id messages.CallID) (_ messages.CallID, ok bool) {
+	heirs := journal.RemoteHeirs(ctx.Tx, id, 2)
+	if len(heirs) != 1 || len(journal.Heirs(ctx.Tx, id, 1)) > 0 {
+		return messages.CallID{}, false
+	}
+	place, stored := call.Find(ctx.Tx, id)
+	return heirs[0], !stored || stateindex.Of(call.At(ctx.Tx, place).State) != stateindex.Open
+}
+
 // forwardToHeir sends an answer on if the only heir of its call is in another shard. It then returns the reply, and
 // otherwise nil.
 func forwardToHeir(ctx *apply.Context, m *messages.Answer) *messages.Reply {
 	id := messages.CallIDFrom(m.Workflow)
-	heirs := journal.RemoteHeirs(ctx.Tx, id, 2)
-	if len(heirs) != 1 || len(journal.Heirs(ctx.Tx, id, 1)) > 0 || !hasValue(ctx, m) {
+	heir, ok := remoteHeir(ctx, id)
+	if !ok || !hasValue(ctx, m) {
 		return nil
 	}
 	rec := &call.Record{Call: &messages.Call{Id: m.Workflow, State: messages.CallState_QUEUED}}
 	if place, ok := call.Find(ctx.Tx, id); ok {
-		if rec = call.At(ctx.Tx, place); stateindex.Of(rec.State) == stateindex.Open { // a new call has the same key
-			return nil
-		}
+		rec = call.At(ctx.Tx, place)
 		if answeredBefore(ctx, rec, m) {
 			return ctx.Unchanged(reply(rec))
 		}
 	}
 	forwarded := proto.CloneOf(m)
-	forwarded.Workflow = heirs[0].Bytes()
-	values.Mail(ctx, heirs[0].Partition(), forwarded)
+	forwarded.Workflow = heir.Bytes()
+	values.Mail(ctx, heir.Partition(), forwarded)
 	return reply(rec)
 }
 

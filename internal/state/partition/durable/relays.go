@@ -41,16 +41,28 @@ func forwardAnswer(ctx *apply.Context, rec *call.Record, m *messages.Answer) {
 	values.Mail(ctx, messages.CallIDFrom(rec.Leader).Partition(), m)
 }
 
-// forwardAsk sends a transaction's ask to the leader of a relayed call. If a journal has the ask's ID, a call with
-// that ID follows the forwarded one, whose content is then that ID.
-func forwardAsk(ctx *apply.Context, rec *call.Record, m *messages.Ask) {
-	next, to := proto.CloneOf(m), messages.CallIDFrom(rec.Leader).Partition()
-	next.Answer.Workflow, next.Call.Id = rec.Leader, shard.Move(messages.CallIDFrom(m.Call.Id), to).Bytes()
-	if m.Step != nil {
+// isRelayedRepair reports whether an answer for a repaired call can be forwarded to the leader of its rerun, rec. The
+// API cannot find that leader from the ID of the repaired call.
+func isRelayedRepair(ctx *apply.Context, rec *call.Record, m *messages.Answer) bool {
+	return rec.ID() != messages.CallIDFrom(m.Workflow) && rec.Held == messages.Hold_HOLD_RELAYED && hasValue(ctx, m)
+}
+
+// forwardAsk sends an ask for rec to the call in another shard that receives its answers, and returns the reply. If a
+// client or a journal has the ask's ID, a call with that ID follows the forwarded one, whose content is then that ID.
+func forwardAsk(ctx *apply.Context, rec *call.Record, receiver []byte, m *messages.Ask) *messages.Reply {
+	id, to := messages.CallIDFrom(m.Call.Id), messages.CallIDFrom(receiver).Partition()
+	next, reply := proto.CloneOf(m), &messages.Reply{}
+	next.Answer.Workflow, next.Call.Id = receiver, shard.Move(id, to).Bytes()
+	if len(m.Answer.Sender) == 0 { // a refusal must reach the client's call, as it reaches a journal's
+		next.Answer.Sender, next.Answer.Id, next.Step = rec.Id, id.String(), new(messages.Step)
+		reply = apply.Enqueued(id, messages.CallState_QUEUED, false)
+	}
+	if next.Step != nil {
 		next.Call.Content = m.Call.Id
 		calls.AcceptRelayedAsk(ctx, m, rec, next.Call.Id)
 	}
 	values.Mail(ctx, to, next)
+	return reply
 }
 
 // refuseRelayed rejects a client's command for a relayed call that is open, and otherwise returns nil.

@@ -114,7 +114,7 @@ func (r *repair) decide(ctx *apply.Context, m *messages.RepairCall, subject stri
 		}
 	case hasRerun:
 		r.Outcome, r.Rerun = messages.CallRepair_CALL_REPAIR_HAS_RERUN, rerun.String()
-		if copied, ok := headOf(ctx, rerun); ok && copied.Rewind.Key == m.Key {
+		if copied, ok := headOf(ctx, rerun); ok && copied.Rewind.Key == m.Key || h.RelayedRepair == m.Key {
 			r.Outcome, r.Plan, r.repeated = messages.CallRepair_CALL_REPAIR_RERUN, r.cut.Plan(), true
 		}
 	case ran.turn == 0 || ran.unknown != 0 && ran.unknown < r.cut.Turn:

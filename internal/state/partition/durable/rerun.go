@@ -108,7 +108,9 @@ func again(ctx *apply.Context, old *call.Record, m *messages.RerunCall, repair *
 		} else if ctx.Partition.Level >= messages.Level070 {
 			r.Entries = append(r.Entries, copyUnread(ctx, old, h, func(in *messages.TurnInput) bool { return in.Match != "" })...)
 		}
-		h.Again = id
+		if h.Again, h.RelayedRepair = id, ""; repair != nil && calls.PartitionOfRerun(ctx, k, rec) != ctx.Group { // the rerun's head is not here
+			h.RelayedRepair = repair.Key
+		}
 		h.Save(ctx.Tx)
 	}
 	if calls.PartitionOfRerun(ctx, k, rec) == ctx.Group {

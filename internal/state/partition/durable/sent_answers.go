@@ -152,8 +152,7 @@ func route(ctx *apply.Context, m *messages.Answer) (*messages.Reply, *messages.E
 		forwardAnswer(ctx, rec, m)
 		return &messages.Reply{}, nil
 	}
-	// The API cannot find the leader of a repair from the ID of the repaired call.
-	if isRepair := rec.ID() != messages.CallIDFrom(m.Workflow); isRepair && rec.Held == messages.Hold_HOLD_RELAYED && hasValue(ctx, m) {
+	if isRelayedRepair(ctx, rec, m) {
 		forwardAnswer(ctx, rec, m)
 		return reply(rec), nil
 	}

@@ -237,7 +237,9 @@ func (d *departures) depart(actorID string) *move.Transit {
 // reportBusy tells the owner under a route that an actor arrives later. The caller saves the actor's record.
 func (d *departures) reportBusy(t *move.Transit, version uint32) {
 	if t.ReportedBusy < version {
-		t.ReportedBusy = version
+		if t.ReportedBusy = version; d.ctx.Partition.Level >= messages.Level080 {
+			t.BusySince = d.ctx.Now
+		}
 		m := d.to(d.OwnerAt(version, t.Actor))
 		m.Busy = append(m.Busy, namedActor(version, t.Actor))
 	}

@@ -59,6 +59,7 @@ type Head struct {
 	Matching     bool // a wait that has no answer has a match
 
 	RerunOf, Again messages.CallID
+	RelayedRepair  string // the key of the repair that has started Again, if that was relayed; from Level080 on
 
 	Recorders []Recorder // of a rerun's copied turns, in order; from Level070 on
 	Adoption  Adoption
@@ -165,6 +166,9 @@ const hasNextAnswer = 1 << 16
 // hasSalt is the stored flag of a head that contains Round.Salt.
 const hasSalt = 1 << 17
 
+// hasRelayedRepair is the stored flag of a head that contains Head.RelayedRepair.
+const hasRelayedRepair = 1 << 18
+
 // counters lists the 32-bit numbers in their stored order.
 func (h *Head) counters() [14]*uint32 {
 	return [...]*uint32{&h.Number, &h.Version, &h.Turns, &h.Requests, &h.Inputs, &h.Delivered, &h.Open, &h.Awaits,
@@ -215,6 +219,9 @@ func (h *Head) Save(tx kv.Tx) {
 	if h.Salt != "" {
 		flags |= hasSalt
 	}
+	if h.RelayedRepair != "" {
+		flags |= hasRelayedRepair
+	}
 	b := binary.AppendUvarint(make([]byte, 0, 144), flags)
 	for _, n := range h.counters() {
 		b = binary.AppendUvarint(b, uint64(*n))
@@ -243,6 +250,9 @@ func (h *Head) Save(tx kv.Tx) {
 	}
 	if flags&hasSalt != 0 {
 		b = codec.Text(b, h.Salt)
+	}
+	if flags&hasRelayedRepair != 0 {
+		b = codec.Text(b, h.RelayedRepair)
 	}
 	if !h.RerunOf.IsZero() || !h.Again.IsZero() {
 		b = append(append(b, h.RerunOf[:]...), h.Again[:]...)
@@ -333,6 +343,9 @@ func readHead(seq uint64, value []byte) *Head {
 	}
 	if flags&hasSalt != 0 {
 		h.Salt = r.Text()
+	}
+	if flags&hasRelayedRepair != 0 {
+		h.RelayedRepair = r.Text()
 	}
 	if r.More() {
 		h.RerunOf, h.Again = messages.CallIDFrom(r.Bytes(16)), messages.CallIDFrom(r.Bytes(16))
