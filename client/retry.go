@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,9 +43,11 @@ func doAs[T any](ctx context.Context, c *Client, as asks, try func(ctx context.C
 	var none T
 	t := c.newTries()
 	t.end = as.end
+	var detour *node // the next one to try, once a node has reported the request's shard as lost
 	for {
 		n, err := c.node(ctx)
 		if err == nil {
+			n = cmp.Or(detour, n)
 			var answer T
 			began, to := time.Now(), nextLane(n)
 			if answer, err = try(ctx, to); err == nil {
@@ -63,12 +66,17 @@ func doAs[T any](ctx context.Context, c *Client, as asks, try func(ctx context.C
 					return none, t.final(ctx, err)
 				}
 				c.leave(n)
+				detour = nil
 				continue
 			}
 			if waits {
 				t.since = time.Now() // it was not in vain: it waits as long as was asked for
 			}
-			c.leave(n)
+			if detour != nil || isLostShard(err) {
+				detour = c.nodeAfter(n)
+			} else {
+				c.leave(n)
+			}
 		}
 		if err := t.pause(ctx, err); err != nil {
 			return none, err

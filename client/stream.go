@@ -42,6 +42,8 @@ type Answer struct {
 // Calls to one actor, and to a socket that is ordered or has keys, are stored in order. SendInOrder and
 // SendOnly keep the order for every socket. Behind a proxy that does not forward streams, waiting for a
 // call is a separate request, and at most 100 are in flight.
+//
+// A shard without a quorum delays only its own calls. They count toward MaxUnanswered until they fail.
 type Stream struct {
 	client *Client
 	ctx    context.Context
@@ -52,10 +54,13 @@ type Stream struct {
 	answers chan Answer   // as long as places: an answer always has room
 	wake    chan struct{} // there is something to send, or nothing more will come
 
-	wakeOrdered chan struct{} // ordered has a new call
+	wakeOrdered chan struct{}  // ordered has a new call
+	senders     sync.WaitGroup // of the calls in ordered
 
 	mu         sync.Mutex
 	ordered    []*request      // the calls that have yet to be stored in order, oldest first
+	parked     map[string]bool // the shards whose calls in ordered have their own sender
+	byShard    bool            // the last response for the other calls has named a shard
 	needsOrder map[string]bool // by socket, once it has been looked up
 	pending    map[uint64]*request
 	unsent     []uint64 // tags, in the order to be sent
@@ -74,6 +79,23 @@ type request struct {
 	refusals  int       // put off by the node in use
 	since     time.Time // when it was first put off
 	after     time.Time // not to be sent again before
+
+	shard   string // set while it is parked, because that shard does not respond
+	newKeys int    // how often its key may still be replaced; 0 if the key is the user's, or the call may be stored
+	sends   int    // on the stream, under its current key
+}
+
+// replaceKey gives the call a new key if an error asks for one and that is safe. It reports whether it has.
+func (r *request) replaceKey(refusal error) bool {
+	if !wantsNewKey(refusal) || r.newKeys == 0 || r.sends > 1 {
+		return false
+	}
+	run, err := withNewKey(r.message.Run)
+	if err != nil {
+		return false
+	}
+	r.message, r.newKeys, r.sends = &messages.StreamRequest{Tag: r.message.Tag, Run: run, NoWait: r.message.NoWait}, r.newKeys-1, 0
+	return true
 }
 
 // Stream opens a stream that lasts until it is closed or ctx ends. Close it.
@@ -82,7 +104,7 @@ func (c *Client) Stream(ctx context.Context) *Stream {
 	s := &Stream{
 		client: c, ctx: ctx, cancel: cancel, done: make(chan struct{}),
 		places: make(chan struct{}, MaxUnanswered), answers: make(chan Answer, MaxUnanswered), wake: make(chan struct{}, 1),
-		wakeOrdered: make(chan struct{}, 1), pending: map[uint64]*request{}, needsOrder: map[string]bool{},
+		wakeOrdered: make(chan struct{}, 1), pending: map[uint64]*request{}, needsOrder: map[string]bool{}, parked: map[string]bool{},
 	}
 	go s.run()
 	return s
@@ -107,6 +129,7 @@ func (s *Stream) SendOnly(m *messages.RunRequest) (tag uint64, err error) {
 }
 
 func (s *Stream) send(m *messages.RunRequest, inOrder, noWait bool) (uint64, error) {
+	isGenerated := m.GetId() == ""
 	m, err := withKey(m)
 	if err != nil {
 		return 0, err
@@ -134,7 +157,9 @@ func (s *Stream) send(m *messages.RunRequest, inOrder, noWait bool) (uint64, err
 		return tag, nil
 	}
 	r := &request{message: &messages.StreamRequest{Tag: tag, Run: m, NoWait: noWait}, size: size, inOrdered: inOrder}
-	s.pending[tag] = r
+	if s.pending[tag] = r; isGenerated {
+		r.newKeys = maxNewKeys
+	}
 	sender := s.wake
 	if inOrder {
 		r.queued, s.ordered, sender = time.Now(), append(s.ordered, r), s.wakeOrdered
@@ -194,10 +219,9 @@ func (s *Stream) nudge() {
 // run goes from node to node until all is answered.
 func (s *Stream) run() {
 	defer close(s.done)
-	var ordered sync.WaitGroup
-	defer ordered.Wait()
+	defer s.senders.Wait()
 	defer s.cancel()
-	ordered.Go(s.sendOrdered)
+	s.senders.Go(s.sendOrdered)
 	t := s.client.newTries()
 	for s.awaitSend() {
 		answered := false
@@ -356,6 +380,7 @@ func (s *Stream) next() (frame *messages.StreamRequest, wait time.Duration, fini
 			left = append(left, s.unsent[i:]...)
 			break
 		}
+		r.sends++
 		if m := r.message; frame == nil {
 			frame = &messages.StreamRequest{Tag: m.Tag, Run: m.Run}
 		} else {
@@ -394,6 +419,11 @@ func (s *Stream) answered(m *messages.StreamResponse) error {
 		return nil
 	}
 	err := m.Error.Err()
+	if r.replaceKey(err) {
+		s.unsent = append(s.unsent, m.Tag)
+		s.nudge()
+		return nil
+	}
 	waits := r.message.Run.WaitFull && errors.Is(err, messages.Exhausted)
 	if waits || err != nil && tryAgain(s.ctx, err) && s.patient(r) {
 		if r.refusals = min(r.refusals+1, maxRefusals+1); r.refusals > maxRefusals && !waits {

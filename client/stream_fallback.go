@@ -52,6 +52,11 @@ func (s *Stream) sendSeparately() error {
 
 // sendOne sends one call and delivers its answer. It returns an error if no node can be reached.
 func (s *Stream) sendOne(ctx context.Context, m *messages.StreamRequest) error {
+	s.mu.Lock()
+	if r := s.pending[m.Tag]; r.newKeys > 0 && r.sends == 1 {
+		ctx = WithReplaceableKey(ctx, func(string) {})
+	}
+	s.mu.Unlock()
 	call, err := s.client.Call(ctx, m.Run)
 	if endsStream(ctx, err) {
 		return err

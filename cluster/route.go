@@ -67,7 +67,7 @@ func (r *Router) route(ctx context.Context, t task, try func(ctx context.Context
 			continue
 		}
 		hops = 0
-		if why, remedy := r.config.Unserved(t.group); r.unserved.long(t.group, why) {
+		if why, remedy := r.config.Unserved(t.group); r.unserved.long(t.group, why) && (!t.any || search.hasAskedAll()) {
 			return t.unserved(why, remedy)
 		}
 		select {
@@ -114,6 +114,9 @@ func (s *search) next() (messages.NodeID, bool) {
 	s.asked++
 	return to, true
 }
+
+// hasAskedAll reports whether each replica has had its turn.
+func (s *search) hasAskedAll() bool { return s.asked >= len(s.r.config.Placement(s.group)) }
 
 func (r *Router) knownLeader(group messages.GroupID) (messages.NodeID, bool) {
 	if g, ok := r.config.Local.Group(group); ok {

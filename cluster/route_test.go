@@ -305,3 +305,28 @@ func TestEachOutageOfAGroupGetsAGracePeriod(t *testing.T) {
 		equal(t, "retry after", e.RetryAfter, unservedPatience)
 	})
 }
+
+func TestAnyRemainingReplicaServesAQueryWithoutAQuorum(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := NewRouter(RouterConfig{Local: noReplicas{}, Placement: func(messages.GroupID) []messages.NodeID { return []messages.NodeID{"a", "b", "c"} },
+			Unserved: func(messages.GroupID) (why, remedy string) { return "no quorum", "" }})
+		for _, c := range []struct {
+			remaining messages.NodeID
+			want      error
+		}{{"", messages.Unavailable}, {"c", nil}} { // the first case uses up the grace period
+			err := r.route(within(t, time.Minute), task{group: 1, again: true, any: true, limit: answerLimit}, func(_ context.Context, to messages.NodeID) error {
+				if to != c.remaining {
+					return peer.ErrNotSent
+				}
+				return nil
+			})
+			if !errors.Is(err, c.want) {
+				t.Errorf("with the replica %q, got %v, want %v", c.remaining, err, c.want)
+			}
+		}
+	})
+}
+
+type noReplicas struct{}
+
+func (noReplicas) Group(messages.GroupID) (Group, bool) { return nil, false }

@@ -109,6 +109,7 @@ type Router struct {
 	config   RouterConfig
 	leaders  leaders
 	unserved unserved
+	quorums  quorumCache
 	recent   valueCache
 }
 

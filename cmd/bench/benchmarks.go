@@ -78,6 +78,8 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	topology.OneBusyShard,
 	topology.LimitAcrossShards,
 	topology.BurstAtHome,
+	topology.LostShard,
+	topology.AnswerLatency,
 	calls.Backlog,
 	apps.AgentChat,
 }

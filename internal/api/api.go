@@ -103,6 +103,8 @@ type Config struct {
 	CheckBackup func(context.Context, *messages.Network) error
 	// QueryLeader sends a query to a partition's leader. If it is nil, sources have no reports.
 	QueryLeader func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error)
+	// QuorumProblem returns why a partition lacks a quorum, and a remedy, or empty strings. It may be nil.
+	QuorumProblem func(messages.GroupID) (why, remedy string)
 	// SQL runs the statements of flow.v1.Tables. nil: nothing does.
 	SQL tables.Engine
 
@@ -195,6 +197,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	cluster = changeTracker{cluster}
 	reader := backend.NewReader(cluster, replica)
 	sockets := target.NewCache(reader)
+	sockets.QuorumProblem = config.QuorumProblem
 	levels := levelgate.New(config.Levels, reader, config.AtMinLevel)
 	var (
 		dead *letters.Service
@@ -245,6 +248,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		}
 	}))
 	model := objects.New(cluster, reader, source, network, guard, tasks)
+	model.IsLost = sockets.IsLost
 	model.Blobs, model.Levels, model.Uploads = calls.Blobs, levels, config.Uploads
 	model.CheckBlobStore, model.CheckBackup, model.QueryLeader = config.CheckBlobStore, config.CheckBackup, config.QueryLeader
 	tasks.Expressions, tasks.Evaluator = config.Expressions, model

@@ -10,11 +10,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
 
 	"github.com/elasticcode/flow/internal/testsupport/testports"
+	"github.com/elasticcode/flow/messages"
 )
 
 // Network is a set of node processes on loopback, with their data below one
@@ -175,4 +177,27 @@ func MakeRepository(ctx context.Context, from, to string) (string, error) {
 		}
 	}
 	return "file://" + to, nil
+}
+
+// PairWithQuorums returns two servers and the partitions that would lose their quorum without them, if accepts
+// accepts those. It returns nil until the model has five voters, and each partition three.
+func (w *Network) PairWithQuorums(groups []*messages.GroupInfo, accepts func(lost []uint32) bool) (pair []*Node, lost []uint32) {
+	model, partitions := groups[0], groups[1:] // the groups are in order
+	if model.LossesTolerated != 2 || slices.ContainsFunc(partitions, func(g *messages.GroupInfo) bool { return len(g.Voters) != 3 || g.LossesTolerated != 1 }) {
+		return nil, nil
+	}
+	for i, a := range w.Nodes {
+		for _, b := range w.Nodes[:i] {
+			lost = nil
+			for _, g := range partitions {
+				if slices.Contains(g.Voters, a.Name) && slices.Contains(g.Voters, b.Name) {
+					lost = append(lost, g.Group)
+				}
+			}
+			if len(lost) > 0 && accepts(lost) {
+				return []*Node{a, b}, lost
+			}
+		}
+	}
+	return nil, nil
 }

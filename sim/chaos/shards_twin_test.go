@@ -131,35 +131,15 @@ func contentsOf(l *Lab, twin string) string {
 // whileAShardIsDown kills two servers, so that the model and partition 1 keep their quorums but another loses it.
 func whileAShardIsDown(l *Lab, check func(lost uint32)) {
 	var victims []*Node
-	var lost uint32
+	var lost []uint32
 	l.Until("a partition on other servers than partition 1", Soon, func() bool {
-		victims, lost = separatePair(l.Network, NetworkOf(l.T, l.Network.Nodes[0]).Groups)
+		victims, lost = l.Network.PairWithQuorums(NetworkOf(l.T, l.Network.Nodes[0]).Groups, func(lost []uint32) bool { return lost[0] != 1 })
 		return victims != nil
 	})
 	KillAll(victims)
-	check(lost)
+	check(lost[0])
 	l.Must(l.Network.Start())
 	l.AwaitReady()
-}
-
-// separatePair returns two voters of a partition that do not both vote in partition 1. It returns nil until
-// the model has five voters, and each partition three.
-func separatePair(w *Network, groups []*messages.GroupInfo) (pair []*Node, partition uint32) {
-	model, partitions := groups[0], groups[1:] // the groups are in order
-	if model.LossesTolerated != 2 || slices.ContainsFunc(partitions, func(g *messages.GroupInfo) bool { return len(g.Voters) != 3 || g.LossesTolerated != 1 }) {
-		return nil, 0
-	}
-	for i, a := range w.Nodes {
-		for _, b := range w.Nodes[:i] {
-			first := slices.IndexFunc(partitions, func(g *messages.GroupInfo) bool {
-				return slices.Contains(g.Voters, a.Name) && slices.Contains(g.Voters, b.Name)
-			})
-			if first > 0 {
-				return []*Node{a, b}, partitions[first].Group
-			}
-		}
-	}
-	return nil, 0
 }
 
 // allCalls lists a socket's calls, in pages that are too small for all of one shard.

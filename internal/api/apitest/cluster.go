@@ -29,6 +29,9 @@ func (w *world) Propose(ctx context.Context, to messages.GroupID, m proto.Messag
 	if w.isDown(ctx) {
 		return nil, nil, ctx.Err()
 	}
+	if _, isLost := w.lost.Load(to); isLost {
+		return nil, nil, messages.Errorf(messages.Unavailable, "propose to", to.Name(), "no quorum")
+	}
 	w.Mu.Lock()
 	w.Proposed = append(w.Proposed, m)
 	stalled := w.Stalled

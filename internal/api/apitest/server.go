@@ -48,7 +48,7 @@ func ServeAtLevel(t *testing.T, level uint32, configure ...func(*api.Config)) *S
 
 func serve(t *testing.T, w *world, configure ...func(*api.Config)) *Server {
 	t.Helper()
-	config := api.Config{Node: NodeID, Name: func() string { return "alpha" }, Version: "test", Blobs: new(BlobStore)}
+	config := api.Config{Node: NodeID, Name: func() string { return "alpha" }, Version: "test", Blobs: new(BlobStore), QuorumProblem: w.quorumProblem}
 	for _, c := range configure {
 		c(&config)
 	}

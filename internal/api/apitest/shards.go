@@ -91,3 +91,16 @@ func (s *Server) Lag() {
 	defer s.Mu.Unlock()
 	s.lagging = s.Groups[messages.Meta].state.Clone()
 }
+
+// Lose makes proposals to a partition fail until Restore. isKnown says whether the API knows that it has no quorum.
+func (s *Server) Lose(partition messages.GroupID, isKnown bool) { s.lost.Store(partition, isKnown) }
+
+// Restore reverses Lose.
+func (s *Server) Restore(partition messages.GroupID) { s.lost.Delete(partition) }
+
+func (w *world) quorumProblem(partition messages.GroupID) (why, remedy string) {
+	if isKnown, _ := w.lost.Load(partition); isKnown == true {
+		return "no quorum", "restart the nodes"
+	}
+	return "", ""
+}

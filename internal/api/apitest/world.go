@@ -42,7 +42,8 @@ type world struct {
 	SlowWait   bool // the next Await gets no response
 	BlobsLost  bool // Bring finds no copy of any blob
 	Proposed   []proto.Message
-	Reads      int // of model views
+	lost       sync.Map // whether the API knows of each lost partition
+	Reads      int      // of model views
 	Polls      chan *messages.PollResponse
 	Deaf       *Deaf
 	Workers    sync.WaitGroup

@@ -29,15 +29,18 @@ type laneSender struct {
 	// the timeout of every resend.
 	checkLimit time.Duration
 
+	parked parkedShards     // by the client; all lanes share it
+	failed []tasks.ShardKey // the shards that this request has parked
+
 	part    tasks.LanePart
 	pending []checked // the items of the part, and the rejected items between them
 }
 
-// checked is an item of the request after its checks. Exactly one of item and err is set.
+// checked is an item of the request after its checks. Exactly one of item and refused is set.
 type checked struct {
-	index int
-	item  *tasks.Item
-	err   *messages.ErrorInfo
+	index   int
+	item    *tasks.Item          // it is in the part
+	refused *messages.SendResult // it is not proposed
 }
 
 // send stores the items with the given indexes, and fills in their results.
@@ -47,24 +50,41 @@ func (l *laneSender) send(ctx, bounded context.Context, indexes []int) {
 		if bounded.Err() != nil {
 			return
 		}
-		c, item := checked{index: i}, l.request.Msg.Items[i]
-		c.err = l.serveItem(ctx, messagesconnect.TasksSendProcedure, func() (err error) {
-			c.item, err = l.check(bounded, item)
-			return rpc.Annotate(ctx, err, "send", "socket "+socketOf(item))
+		var item *tasks.Item
+		sent := l.request.Msg.Items[i]
+		failure := l.serveItem(ctx, messagesconnect.TasksSendProcedure, func() (err error) {
+			item, err = l.check(bounded, sent)
+			return rpc.Annotate(ctx, err, "send", "socket "+socketOf(sent))
 		})
-		if time.Since(began) > l.checkLimit || c.err == nil && !l.part.Fits(c.item) {
+		if time.Since(began) > l.checkLimit || failure == nil && item.Lost() == nil && !l.part.Fits(item) {
 			if !l.flush(ctx, bounded) {
 				return
 			}
 			began = time.Now()
 		}
-		if l.pending = append(l.pending, c); c.err == nil {
-			l.part.Add(c.item)
-		} else if blocksLane(item, c.err) {
+		refused := &messages.SendResult{Error: failure}
+		if failure == nil {
+			refused = l.refuseForShard(ctx, bounded, item)
+		}
+		if refused == nil {
+			l.pending = append(l.pending, checked{index: i, item: item})
+			l.part.Add(item)
+		} else if l.pending = append(l.pending, checked{index: i, refused: refused}); l.blocksLane(sent, refused) {
 			break
 		}
 	}
 	l.flush(ctx, bounded)
+}
+
+// refuseForShard returns the result of an item whose shard is lost or parked, or nil.
+func (l *laneSender) refuseForShard(ctx, bounded context.Context, item *tasks.Item) *messages.SendResult {
+	behind := l.behindParked(item)
+	if item.Lost() == nil || behind.GetError() != nil {
+		return behind
+	}
+	result := l.resultOf(ctx, func() tasks.Outcome { return tasks.Outcome{Err: item.Lost()} })
+	l.nameShard(bounded, item, result)
+	return result
 }
 
 // errOvertook replaces the outcome of an item that another shard has handled after an item that must be resent.
@@ -85,28 +105,33 @@ func (l *laneSender) flush(ctx, bounded context.Context) bool {
 			result  *messages.SendResult
 			outcome *tasks.Outcome
 		)
-		if c.err == nil && defect == nil {
+		if c.item != nil && defect == nil {
 			outcome, outcomes = outcomes[0], outcomes[1:]
 		}
 		switch {
-		case c.err == nil && defect != nil:
+		case c.item != nil && defect != nil:
 			result = &messages.SendResult{Error: defect}
 		case outcome != nil && blocked && l.part.Spreads():
 			result = l.resultOf(ctx, func() tasks.Outcome { return tasks.Outcome{Err: errOvertook} })
 		case outcome != nil: // it was proposed, so it must not count as skipped
-			result = l.resultOf(ctx, func() tasks.Outcome { return *outcome })
+			if result = l.resultOf(ctx, func() tasks.Outcome { return *outcome }); !blocked {
+				l.nameShard(bounded, c.item, result)
+			}
 		case blocked:
 			continue
-		case c.err != nil:
-			result = &messages.SendResult{Error: c.err}
+		case c.refused != nil:
+			result = c.refused
 		case bounded.Err() != nil:
 			blocked = true
 			continue
 		default:
-			result = l.resultOf(ctx, func() tasks.Outcome { return l.tasks.SubmitItem(bounded, c.item) })
+			if result = l.behindParked(c.item); result == nil {
+				result = l.resultOf(ctx, func() tasks.Outcome { return l.tasks.SubmitItem(bounded, c.item) })
+				l.nameShard(bounded, c.item, result)
+			}
 		}
 		l.results[c.index] = result
-		blocked = blocked || blocksLane(l.request.Msg.Items[c.index], result.Error)
+		blocked = blocked || l.blocksLane(l.request.Msg.Items[c.index], result)
 	}
 	l.part, l.pending = tasks.LanePart{}, l.pending[:0]
 	return !blocked
@@ -130,8 +155,11 @@ func (l *laneSender) resultOf(ctx context.Context, get func() tasks.Outcome) *me
 
 // blocksLane reports whether the client may send a failed item again, so that later items must
 // not overtake it. A rejected batch may come back as single calls.
-func blocksLane(item *messages.SendItem, err *messages.ErrorInfo) bool {
-	return err != nil && (!isPermanent(err) || item.GetBatch() != nil)
+func (l *laneSender) blocksLane(item *messages.SendItem, result *messages.SendResult) bool {
+	if m := l.request.Msg; result.Shard != "" && (m.ByShard || len(m.ParkedShards) > 0) { // it blocks only that shard
+		return false
+	}
+	return result.Error != nil && (!isPermanent(result.Error) || item.GetBatch() != nil)
 }
 
 // isPermanent reports whether the same request would fail again.

@@ -36,6 +36,10 @@ func (s *Service) Send(ctx context.Context, request *connect.Request[messages.Se
 	if limit == 0 {
 		limit = rpc.Patience
 	}
+	parked, err := parseParked(op, request.Msg.ParkedShards)
+	if err != nil {
+		return nil, err
+	}
 	bounded, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 
@@ -48,7 +52,7 @@ func (s *Service) Send(ctx context.Context, request *connect.Request[messages.Se
 	// One socket that cannot be looked up must not use all the time of the others.
 	for _, indexes := range lanesOf(items, s.laneNames(bounded, items, limit/2)) {
 		group.Go(func() error {
-			l := &laneSender{Service: s, request: request, results: results, checkLimit: limit / 4}
+			l := &laneSender{Service: s, request: request, results: results, checkLimit: limit / 4, parked: parked}
 			l.send(ctx, bounded, indexes)
 			return nil
 		})

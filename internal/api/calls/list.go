@@ -42,6 +42,9 @@ func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messag
 		return nil, err
 	}
 	for _, place := range m.After {
+		if s.sockets.IsLost(messages.GroupID(place.GetGroup())) { // a replica must still have applied it
+			continue
+		}
 		if _, err := s.reads.Index(bounded, messages.GroupID(place.GetGroup()), place); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subject)
 		}
@@ -64,6 +67,11 @@ func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messag
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
 	response := &messages.ListCallsResponse{Total: pages.total(), AtGates: pages.atGates(), UnderWay: pages.underWay(), AsOf: pages.asOf()}
+	for _, position := range response.AsOf {
+		if s.sockets.IsLost(messages.GroupID(position.Group)) { // the replica may lack some calls
+			position.Index = 0
+		}
+	}
 	for _, call := range calls {
 		response.Calls = append(response.Calls, Info(call))
 	}

@@ -38,6 +38,7 @@ var fieldsWithoutCases = []struct{ method, paths, reason string }{
 	{"Operations/Import", "actors.reminders.call actors.reminders.stalled", "They describe a stored reminder in responses."},
 
 	// These need more than a script can set up. The named tests set them through the API.
+	{"Tasks/Send", "by_shard parked_shards", "They need a lost shard. See TestALostShardDelaysOnlyItsOwnItemsOfALane."},
 	{"Tasks/ExpectSocket", "edition", "It applies to a processor without code, which only a token can select."},
 	{"Access/CreateScopedToken", "actor_id call class history lifetime methods subject watch", "They need authentication. See scoped_test.go in package api."},
 	{"Access/LoginOIDC", "code verifier", "They need a provider. See TestOIDCLoginRejectsInvalidTokensAndCodes."},

@@ -135,7 +135,7 @@ func (s *Service) firstLetter(ctx context.Context, query *messages.DeadQuery, pa
 
 func (s *Service) fillDead(ctx context.Context, query *messages.DeadQuery, p *deadPart, rows int) error {
 	for len(p.ahead) == 0 && !p.ended {
-		index, err := s.cluster.ReadIndex(ctx, p.group)
+		index, err := s.listIndex(ctx, p.group)
 		if err != nil {
 			return err
 		}
@@ -150,6 +150,15 @@ func (s *Service) fillDead(ctx context.Context, query *messages.DeadQuery, p *de
 		p.ahead = slices.DeleteFunc(p.ahead, func(l *messages.DeadLetter) bool { return !guard.InSight(p.sight, l.Call) })
 	}
 	return nil
+}
+
+// listIndex returns the index that a replica must have applied to list dead letters. As for calls, any replica of a
+// partition without a quorum will do.
+func (s *Service) listIndex(ctx context.Context, group messages.GroupID) (uint64, error) {
+	if s.sockets.IsLost(group) {
+		return 0, nil
+	}
+	return s.cluster.ReadIndex(ctx, group)
 }
 
 // reached is where the part goes on.

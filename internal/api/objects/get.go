@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/external"
 	"github.com/elasticcode/flow/internal/state/model/secrets"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -44,10 +45,10 @@ func (o *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 		o.addSourceReports(bounded, this)
 		response.Object = this[0]
 	}
-	if response.Held, response.HeldBytes, err = o.countUnended(bounded, response.Object, false); err != nil {
+	if response.Held, response.HeldBytes, err = o.countUnended(bounded, response.Object, false); err != nil && !o.hasLostShard(response.Object) {
 		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
 	}
-	if response.Gate, err = o.gate(bounded, response.Object); err != nil {
+	if response.Gate, err = o.gate(bounded, response.Object); err != nil && !o.hasLostShard(response.Object) {
 		return nil, rpc.Annotate(ctx, err, op, subjectOf(m.Kind, m.Name))
 	}
 	response.Canary = o.canaryCounts(bounded, response.Object)
@@ -63,6 +64,13 @@ func (o *Service) Get(ctx context.Context, request *connect.Request[messages.Get
 		}
 	}
 	return connect.NewResponse(response), nil
+}
+
+// hasLostShard reports whether an object has several shards, of which one has no quorum. Clients read such an object
+// before they call its other shards, so Get omits what it cannot read.
+func (o *Service) hasLostShard(object *messages.Object) bool {
+	shards := shard.OfObject(object)
+	return o.IsLost != nil && len(shards) > 1 && slices.ContainsFunc(shards, o.IsLost)
 }
 
 // Watch gives an object and what hangs on it, now and after each change of

@@ -38,6 +38,9 @@ type Service struct {
 	// QueryLeader sends a query to a partition's leader. It may be nil.
 	QueryLeader func(context.Context, *messages.QueryRequest) (*messages.QueryResponse, error)
 
+	// IsLost reports whether a partition is known to have no quorum. It may be nil.
+	IsLost func(messages.GroupID) bool
+
 	Blobs  *blobs.Service
 	Levels *levelgate.Gate
 

@@ -91,10 +91,14 @@ func (s *Service) prepare(ctx context.Context, header http.Header, m *messages.R
 	if err != nil {
 		return nil, err
 	}
-	if e, err = s.sockets.Enqueue(ctx, op, to, m, key, owner); err == nil {
-		e.Trace, e.Parent = rpc.Trace(m.Traceparent, header), rpc.Parent(header)
+	if m.Id == "" {
+		key = s.sockets.ReachableKey(to, key, nil)
 	}
-	return e, err
+	if e, err = s.sockets.Enqueue(ctx, op, to, m, key, owner); err != nil {
+		return nil, err
+	}
+	e.Trace, e.Parent = rpc.Trace(m.Traceparent, header), rpc.Parent(header)
+	return e, s.sockets.CheckPlaced(op, to, e.Id, e.Route)
 }
 
 // run sends a group, and answers each call of it as it ends; of those it holds

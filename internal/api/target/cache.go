@@ -67,6 +67,9 @@ func (s *Socket) Lane() string { return cmp.Or(s.class, s.ID) }
 // Cache finds sockets in the model. What it read is kept until the model
 // changes, since every call asks.
 type Cache struct {
+	// QuorumProblem is as in api.Config. Set it before the first request.
+	QuorumProblem func(messages.GroupID) (why, remedy string)
+
 	reads *backend.Reader
 	keys  *shardquery.Keys
 

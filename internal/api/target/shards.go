@@ -121,7 +121,7 @@ func (s *Socket) ForChild(processor string, parent messages.CallID, number uint3
 	if !shard.Spreads(s.Route) {
 		return s.Partition
 	}
-	if s.FollowsArguments() { // one shard relays all such steps of a workflow, so each actor or key gets them in order
+	if s.FollowsArguments() { // one shard relays all of a parent's calls, so each actor or key gets them in order
 		number = 0
 	}
 	return shard.ForChild(s.Route, processor == s.processor, parent, number)
@@ -134,6 +134,14 @@ func (s *Socket) ForRequest(processor string, parent messages.CallID, number uin
 		return s.Partition
 	}
 	return s.ForChild(processor, parent, number)
+}
+
+// ForStep is like ForChild for a workflow's step. All steps of the workflow's own processor stay in its shard.
+func (s *Socket) ForStep(processor string, workflow messages.CallID, number uint32) messages.GroupID {
+	if processor == s.processor {
+		number = 0
+	}
+	return s.ForChild(processor, workflow, number)
 }
 
 // Processor returns the ID of the socket's processor.

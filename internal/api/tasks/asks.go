@@ -8,6 +8,8 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/calls"
 	"github.com/elasticcode/flow/internal/api/rpc"
@@ -85,19 +87,23 @@ func (w *Workflows) AnswerSocket(ctx context.Context, request *connect.Request[m
 		return nil, err
 	}
 	// If a shard fails, the client repeats the request with the same ID, which calls in the other shards ignore.
-	response := new(messages.AnswerSocketResponse)
-	for _, partition := range to.Shards() {
-		answer, err := w.answerCommand(bounded, op, subject, partition, one, who, request.Header())
-		if err != nil {
-			return nil, rpc.Annotate(ctx, err, op, subject)
-		}
-		reply, position, err := w.cluster.Propose(bounded, partition, &messages.AnswerSocket{Socket: to.ID, Tags: tags, Answer: answer})
-		if err := rpc.Refusal(reply, err); err != nil {
-			return nil, rpc.Annotate(ctx, err, op, subject)
-		}
-		response.Position = cmp.Or(response.Position, position)
+	positions := make([]*messages.Position, len(to.Shards()))
+	var shards errgroup.Group // one that is lost must not delay the others
+	for i, partition := range to.Shards() {
+		shards.Go(func() error {
+			answer, err := w.answerCommand(bounded, op, subject, partition, proto.CloneOf(one), who, request.Header())
+			if err != nil {
+				return err
+			}
+			reply, position, err := w.cluster.Propose(bounded, partition, &messages.AnswerSocket{Socket: to.ID, Tags: tags, Answer: answer})
+			positions[i] = position
+			return rpc.Refusal(reply, err)
+		})
 	}
-	return connect.NewResponse(response), nil
+	if err := shards.Wait(); err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	return connect.NewResponse(&messages.AnswerSocketResponse{Position: positions[0]}), nil
 }
 
 // answeredSocket returns the socket of a durable function, and the sorted tags.

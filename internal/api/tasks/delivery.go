@@ -38,12 +38,16 @@ func (t *Service) Deliver(ctx context.Context, d Delivery) (*messages.SubmitResp
 	defer cancel()
 	var response *messages.SubmitResponse
 	err = t.toSocket(bounded, op, d.Socket, func(to *target.Socket) error {
-		idIn := func(partition messages.GroupID) messages.CallID {
+		idOf := func(key string, partition messages.GroupID) messages.CallID {
 			if d.Mark != nil { // The socket is part of the ID, because an alternate ID would lose the mark.
 				return messages.DeriveCallID(key, to.ID, 0, partition).WithMark(*d.Mark)
 			}
 			return messages.NewCallID(key, partition, 0)
 		}
+		if d.Key == "" {
+			key = t.sockets.ReachableKey(to, key, func(key string) messages.CallID { return idOf(key, to.Partition) })
+		}
+		idIn := func(partition messages.GroupID) messages.CallID { return idOf(key, partition) }
 		e, err := target.Enqueue(op, to, &messages.RunRequest{Positional: []string{string(d.Value)}}, key, d.Owner)
 		if err != nil {
 			return err

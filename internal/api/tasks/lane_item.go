@@ -20,10 +20,21 @@ type Item struct {
 	spread      bool             // other items of its lane can go to other shards
 	route       uint32           // for a method or a key, the version of the route that has selected the group
 	parcel      *messages.Parcel // nil if the item cannot share a command
+	lane        string           // as in ShardKey
+	isSharded   bool             // its processor has shards
+	lost        error            // the refusal, if its shard is lost
 
 	// submit sends the item in a command of its own, with its uploads and retries.
 	submit func(context.Context) Outcome
 }
+
+// Shard returns the item's shard, unless its processor has none.
+func (item *Item) Shard() (_ ShardKey, ok bool) {
+	return ShardKey{Lane: item.lane, Route: item.route, Partition: item.group}, item.isSharded
+}
+
+// Lost returns the refusal of an item whose shard is lost, or nil. Such an item must not be proposed.
+func (item *Item) Lost() error { return item.lost }
 
 // PrepareRun checks a call or a workflow as Submit does. blocking is set if a call's parent waits for it.
 func (t *Service) PrepareRun(ctx context.Context, header http.Header, m *messages.RunRequest, blocking bool) (*Item, error) {
@@ -42,6 +53,7 @@ func (t *Service) PrepareRun(ctx context.Context, header http.Header, m *message
 		return nil, err
 	}
 	item := &Item{op: opSubmit, subject: "socket " + m.Socket, group: s.partition(), spread: shard.Spreads(to.Route), route: classRoute(to)}
+	item.lane, item.isSharded, item.lost = to.Lane(), to.Route != nil, t.sockets.CheckPlaced(opSubmit, to, s.enqueue.Id, s.enqueue.Route)
 	item.submit = func(ctx context.Context) Outcome {
 		response, err := t.submitCall(ctx, m, build)
 		return Outcome{ID: response.GetId(), Duplicate: response.GetDuplicate(), State: response.GetState(), Position: response.GetPosition(), Err: err}
@@ -82,6 +94,7 @@ func (t *Service) PrepareBatch(ctx context.Context, header http.Header, m *messa
 		return nil, err
 	}
 	item := &Item{op: opBatch, subject: "socket " + m.Socket, group: s.partition(), spread: shard.Spreads(to.Route), route: classRoute(to)}
+	item.lane, item.isSharded, item.lost = to.Lane(), to.Route != nil, t.sockets.CheckPlaced(opBatch, to, s.batch.First, s.batch.Route)
 	item.submit = func(ctx context.Context) Outcome {
 		response, err := t.submitBatch(ctx, m, build)
 		return Outcome{ID: response.GetFirst(), Duplicate: response.GetDuplicate(), Err: err}
@@ -100,6 +113,10 @@ func (t *Service) prepareWorkflow(ctx context.Context, header http.Header, m *me
 	item := &Item{op: opWorkflow, subject: w.start.GetName()}
 	if err == nil {
 		item.group, item.spread = w.partition(), w.anchor != nil && shard.Spreads(w.anchor.Route)
+		item.isSharded = w.anchor != nil && w.anchor.Route != nil
+		if item.lost = t.checkShard(w); item.lost != nil {
+			return item, nil
+		}
 		err = t.stow(ctx, item.group, w.start, true)
 	}
 	if err != nil {

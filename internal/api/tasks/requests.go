@@ -134,7 +134,8 @@ func (t *Service) resolveCall(ctx context.Context, from Requester, r *messages.R
 			return err
 		}
 	}
-	r.Socket, r.Name, r.Partition = to.ID, to.Name, uint32(to.ForRequest(from.Processor, from.Call, r.Number))
+	r.Socket, r.Name = to.ID, to.Name
+	r.Partition = uint32(t.sockets.ReachableShard(to, to.ForRequest(from.Processor, from.Call, r.Number), r.Number))
 	return nil
 }
 

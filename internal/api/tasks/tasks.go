@@ -124,6 +124,9 @@ func (t *Service) batchBuilder(ctx context.Context, header http.Header, m *messa
 		return nil, err
 	}
 	return func(to *target.Socket) (*sendingBatch, error) {
+		if m.Id == "" {
+			key = t.sockets.ReachableKey(to, key, nil)
+		}
 		to, err := t.sockets.ForBatch(ctx, op, to, key, owner)
 		if err != nil {
 			return nil, err
@@ -147,6 +150,9 @@ func (t *Service) submitBatch(ctx context.Context, m *messages.SubmitBatchReques
 	err = t.toSocket(ctx, opBatch, m.Socket, func(to *target.Socket) error {
 		s, err := build(to)
 		if err != nil {
+			return err
+		}
+		if err := t.sockets.CheckPlaced(opBatch, to, s.batch.First, s.batch.Route); err != nil {
 			return err
 		}
 		return retryWhileFull(ctx, m.WaitFull, func() error {
@@ -188,7 +194,13 @@ func (t *Service) RunAs(ctx context.Context, header http.Header, m *messages.Run
 		socket string
 	)
 	err = t.toSocket(wait, op, m.Socket, func(to *target.Socket) error {
+		if m.Id == "" {
+			key = t.sockets.ReachableKey(to, key, nil)
+		}
 		e, err := t.sockets.Enqueue(wait, op, to, m, key, owner)
+		if err == nil {
+			err = t.sockets.CheckPlaced(op, to, e.Id, e.Route)
+		}
 		if err != nil {
 			return err
 		}
@@ -265,6 +277,9 @@ func (t *Service) callBuilder(ctx context.Context, header http.Header, m *messag
 		return nil, err
 	}
 	return func(to *target.Socket) (*sending, error) {
+		if m.Id == "" {
+			key = t.sockets.ReachableKey(to, key, nil)
+		}
 		e, err := t.sockets.Enqueue(ctx, opSubmit, to, m, key, owner)
 		if err != nil {
 			return nil, err
@@ -279,6 +294,9 @@ func (t *Service) submitCall(ctx context.Context, m *messages.RunRequest, build 
 	err = t.toSocket(ctx, opSubmit, m.Socket, func(to *target.Socket) error {
 		s, err := build(to)
 		if err != nil {
+			return err
+		}
+		if err := t.sockets.CheckPlaced(opSubmit, to, s.enqueue.Id, s.enqueue.Route); err != nil {
 			return err
 		}
 		return retryWhileFull(ctx, m.WaitFull, func() error {

@@ -78,6 +78,9 @@ func (t *Service) sendWorkflow(ctx context.Context, header http.Header, m *messa
 		err = t.place(ctx, w)
 	}
 	if err == nil {
+		err = t.checkShard(w)
+	}
+	if err == nil {
 		err = t.stow(ctx, w.partition(), w.start, true)
 	}
 	if err != nil {
@@ -89,7 +92,7 @@ func (t *Service) sendWorkflow(ctx context.Context, header http.Header, m *messa
 
 // prepare checks a request and builds the command that starts its workflow. The result is never nil.
 func (t *Service) prepare(ctx context.Context, header http.Header, m *messages.RunRequest) (w *sendingWorkflow, err error) {
-	w = new(sendingWorkflow)
+	w = &sendingWorkflow{hasOwnKey: m.Id != ""}
 	if w.start, err = t.startOfRequest(ctx, header, m); err == nil {
 		w.id, w.given = messages.CallIDFrom(w.start.Call.Id), slices.Clone(w.start.Call.Arguments.Positional)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
@@ -22,6 +23,8 @@ type sendingWorkflow struct {
 	id     messages.CallID // that the key has at home, before any redirect
 	given  [][]byte        // the document and any input, which stow may replace in start
 	anchor *target.Socket  // nil if the workflow has no step that calls a socket
+
+	hasOwnKey bool // the client has sent a key; otherwise this node may choose another
 }
 
 func (w *sendingWorkflow) partition() messages.GroupID {
@@ -64,6 +67,13 @@ func (t *Service) place(ctx context.Context, w *sendingWorkflow) error {
 	if err != nil {
 		return err
 	}
+	if !w.hasOwnKey && shard.Spreads(anchor.Route) {
+		key, err := rpc.Key(opWorkflow, "")
+		if err != nil {
+			return err
+		}
+		id = messages.NewCallID(t.sockets.ReachableKey(anchor, key, nil), id.Partition(), 0)
+	}
 	anchor, err = t.sockets.Locate(ctx, anchor, id, nil, func(partition messages.GroupID) proto.Message {
 		return &messages.StartWorkflow{Parts: wrapperParts(start.Parts), Call: &messages.Enqueue{Id: shard.Move(id, partition).Bytes(), Owner: start.Call.Owner}}
 	})
@@ -74,6 +84,14 @@ func (t *Service) place(ctx context.Context, w *sendingWorkflow) error {
 	w.anchor, start.Call.Id = anchor, placed.Bytes()
 	start.Anchor, start.Call.Route = anchor.ID, anchor.Stamp // the socket may get shards before the command arrives
 	return t.placeSteps(ctx, start.Parts, placed, anchor.Processor)
+}
+
+// checkShard refuses a placed workflow if its shard is lost.
+func (t *Service) checkShard(w *sendingWorkflow) error {
+	if w.anchor == nil {
+		return nil
+	}
+	return t.sockets.CheckShard(opWorkflow, w.anchor, w.partition(), shard.Spreads(w.anchor.Route) && w.anchor.Stamp != shard.DuplicatesOnly)
 }
 
 // wrapperParts returns the parts of a wrapper without their values, or nil for another workflow. A wrapper shares
@@ -100,7 +118,7 @@ func (t *Service) placeSteps(ctx context.Context, parts []*messages.Part, id mes
 			return err
 		}
 		if shard.Spreads(to.Route) {
-			p.Partition = uint32(to.ForChild(processor(), id, uint32(n)))
+			p.Partition = uint32(t.sockets.ReachableShard(to, to.ForStep(processor(), id, uint32(n)), uint32(n)))
 		}
 	}
 	return nil

@@ -102,7 +102,7 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 	}
 	request.Fields["socket"] = t.socket
 	if request.Method != api.ReadMethod {
-		o.key = cmp.Or(o.key, api.NewKey())
+		request.HasNewKey, o.key = o.key == "", cmp.Or(o.key, api.NewKey())
 	}
 	o.addTo(request.Fields)
 	if a := attemptOf(ctx); a != nil {
@@ -115,7 +115,7 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 		request.Fields["runTags"], request.Fields["protectedTags"] = o.RunTags, o.ProtectedTags
 	}
 	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) && o.key != "" {
-		err = fmt.Errorf("%w (the call's key is %s)", err, o.key)
+		err = fmt.Errorf("%w (the call's key is %s)", err, request.Fields["id"])
 	}
 	return info, err
 }

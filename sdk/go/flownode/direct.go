@@ -37,7 +37,7 @@ func (t *transport) Direct(ctx context.Context, r api.Request, response api.Call
 	}
 	result, refusal := o.Direct(ctx, "/flow.v1."+r.Method, token, request)
 	if refusal != nil {
-		info := api.ErrorInfo{Kind: refusal.Kind.String(), Op: refusal.Op, Subject: refusal.Subject, Reason: refusal.Reason, Hint: refusal.Hint, ActorFull: refusal.ActorFull, Persistent: refusal.Persistent}
+		info := api.ErrorInfo{Kind: refusal.Kind.String(), Code: refusal.Code.String(), Op: refusal.Op, Subject: refusal.Subject, Reason: refusal.Reason, Hint: refusal.Hint, ActorFull: refusal.ActorFull, Persistent: refusal.Persistent}
 		return true, info.Err(time.Duration((refusal.RetryAfter+999)/1000) * time.Second) // as in the header Retry-After
 	}
 	switch m := result.(type) {

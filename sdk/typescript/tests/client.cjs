@@ -540,3 +540,56 @@ test('history and force are sent only if they are set, because a node of 0.7.0 k
   assert.deepEqual(node.requests.map(({ history, force }) => history ?? force), [undefined, undefined, undefined, undefined, true, true]);
   assert.deepEqual([node.requests[4].history, node.requests[5].force], [true, true]);
 });
+
+/** Starts a fake node with a shard that has the calls which isLost selects. It lacks a quorum until restore(). */
+async function nodeWithLostShard(t, isLost, code) {
+  const [stored, error] = [[], { kind: 'UNAVAILABLE', code, reason: 'no quorum' }];
+  let isDown = true;
+  const store = (run) => (stored.push(JSON.parse(run.data)[0]), { id: `${run.id}-0000` });
+  const node = await fakeNode(t, (request) => {
+    if (request.method === 'Tasks/Wait') return { results: request.items.map(({ id }, item) => ({ item, calls: [{ id, state: 'finished', result: '1' }] })) };
+    if (request.method === 'Tasks/Run') return isDown && isLost(request) ? [503, JSON.stringify({ code: 'unavailable', details: [{ debug: error }] })] : { ...store(request), state: 'finished', result: '1' };
+    let blocked = false;
+    const results = request.items.map(({ run }) => {
+      if (blocked) return { skipped: true };
+      if (!isLost(run) || (!isDown && !request.parkedShards)) return store(run);
+      blocked = !request.byShard && !request.parkedShards;
+      return isDown ? { error, shard: 's' } : { skipped: true, shard: 's' };
+    });
+    return { results };
+  });
+  return { ...node, stored, restore: () => (isDown = false) };
+}
+
+test('a lost shard delays only its own calls of a socket, and they keep their order', async (t) => {
+  const node = await nodeWithLostShard(t, (run) => run.data.includes('lost'), 'SHARD_LOST');
+  const socket = sdk.connect(node.address).socket('m.f');
+  const send = (name) => socket.options({ key: name }).enqueue(name);
+  const lost = [socket.run('lost 1')];
+  await node.next();
+  lost.push(send('lost 2'));
+  await Promise.all([send('well 1'), (lost.push(send('lost 3')), send('well 2'))]);
+  await socket.run('well 3');
+  node.restore();
+  await Promise.all([...lost, socket.run('lost 4')]);
+  assert.deepEqual(node.stored, ['well 1', 'well 2', 'well 3', 'lost 1', 'lost 2', 'lost 3', 'lost 4']);
+});
+
+test('only a generated key is replaced to avoid a lost shard', async (t) => {
+  const keys = new Set(['mine']);
+  const node = await nodeWithLostShard(t, (run) => (keys.size < 4 && keys.add(run.id), keys.has(run.id)), 'KEY_IN_LOST_SHARD');
+  const socket = sdk.connect(node.address).socket('m.f');
+  await socket.run('generated');
+  const mine = socket.options({ key: 'mine' }).enqueue('given');
+  await socket.enqueue('later');
+  node.restore();
+  assert.equal((await mine).id, 'mine-0000');
+  assert.deepEqual(node.stored, ['generated', 'later', 'given']);
+});
+
+test('a key that may be stored is not replaced', async (t) => {
+  const refusal = { results: [{ error: { kind: 'UNAVAILABLE', code: 'KEY_IN_LOST_SHARD' }, shard: 's' }] };
+  const node = await fakeNode(t, (request, n) => (n === 1 ? undefined : n === 2 ? refusal : accept(request)));
+  await sdk.connect(node.address).socket('m.f').enqueue(1);
+  assert.deepEqual([node.requests.length, new Set(node.requests.map(({ items }) => items[0].run.id)).size], [3, 1]);
+});

@@ -20,6 +20,8 @@ import (
 
 // DeadFilter chooses dead letters.
 type DeadFilter struct {
+	outage *outage // if set, ForEachBatch omits the letters that it skips
+
 	socket, kind   string
 	since          flagvalue.Duration
 	Tracking, task string
@@ -72,6 +74,13 @@ func (f *DeadFilter) Request(rows int) *messages.ListDeadRequest {
 	return m
 }
 
+// SkipLost makes a command that changes dead letters skip those in partitions without a quorum. The command passes its
+// error, which may be nil, through the returned function.
+func (f *DeadFilter) SkipLost(net *client.Client, op string) func(error) error {
+	f.outage = &outage{net: net}
+	return func(err error) error { return f.outage.report(op, err) }
+}
+
 // ForEachBatch gives the letters that a filter chooses, some at a time, to what is to be
 // done with them. What dies meanwhile is not among them.
 func (f *DeadFilter) ForEachBatch(ctx context.Context, net *client.Client, what string, do func([]*messages.DeadInfo) error) error {
@@ -83,7 +92,9 @@ func (f *DeadFilter) ForEachBatch(ctx context.Context, net *client.Client, what 
 		if err != nil {
 			return command.WithOperation(what+" dead letters of", err)
 		}
-		letters := slices.DeleteFunc(page.Letters, func(l *messages.DeadInfo) bool { return !f.chooses(l) })
+		letters := slices.DeleteFunc(page.Letters, func(l *messages.DeadInfo) bool {
+			return !f.chooses(l) || f.outage != nil && f.outage.skips(ctx, l.Call.Id)
+		})
 		if len(letters) > 0 {
 			if err := do(letters); err != nil {
 				return err

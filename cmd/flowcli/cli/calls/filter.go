@@ -89,9 +89,9 @@ func (f *Filter) request(ctx context.Context, net *client.Client) (*Query, error
 		request.Socket = socket
 	}
 	if f.Search.given() || f.Search.actor != nil || f.Stalled && (request.Since != 0 || len(f.States) > 0) {
-		return &Query{request, &f.Search}, nil
+		return &Query{ListCallsRequest: request, Search: &f.Search}, nil
 	}
-	return &Query{request, nil}, nil
+	return &Query{ListCallsRequest: request, Search: nil}, nil
 }
 
 // ForEachPage passes each page of matching calls to see.
@@ -186,6 +186,8 @@ func TakesFilters(c *cli.CLI, cmd *cobra.Command, many func(cmd *cobra.Command, 
 		if err != nil {
 			return err
 		}
-		return many(cmd, net, request)
+		request.outage = &outage{net: net}
+		err = many(cmd, net, request)
+		return request.outage.report(cmd.CommandPath(), err)
 	}
 }

@@ -43,10 +43,14 @@ func (s *Search) given() bool {
 type Query struct {
 	*messages.ListCallsRequest
 	Search *Search // nil selects all listed calls
+	outage *outage // if set, ForEachMatch omits the calls that it skips
 }
 
 // ForEachMatch passes each page of calls that match the query to see.
 func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Query, see func([]*messages.CallInfo) error) error {
+	if wanted.outage != nil {
+		see = wanted.outage.filter(ctx, see)
+	}
 	if wanted.Search == nil {
 		return ForEachPage(ctx, net, wanted.ListCallsRequest, see)
 	}

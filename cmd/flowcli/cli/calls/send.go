@@ -119,11 +119,15 @@ func Send(ctx context.Context, c *cli.CLI, request *messages.RunRequest, f *RunF
 // while it runs.
 func sent(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.RunRequest, f *RunFlags) (*messages.CallInfo, error) {
 	if request.Workflow == "" {
-		return WaitFor(ctx, c, &Waiter{CLI: c, Client: net, request: request}, f.Timeout.Value, func(ctx context.Context) (*messages.CallInfo, error) {
+		w := &Waiter{CLI: c, Client: net, request: request}
+		return WaitFor(ctx, c, w, f.Timeout.Value, func(ctx context.Context) (*messages.CallInfo, error) {
+			if f.ID == "" {
+				ctx = client.WithReplaceableKey(ctx, func(key string) { w.newKey.Store(&key) })
+			}
 			return net.Call(ctx, request)
 		})
 	}
-	accepted, err := net.Submit(ctx, request)
+	accepted, err := submitWithKey(ctx, net, request, f.ID)
 	if err != nil {
 		return nil, WithRetryHint(err, "--key", request.Id)
 	}
@@ -143,7 +147,7 @@ func NoteDuplicate(c *cli.CLI, key, what string) {
 }
 
 func submit(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.RunRequest, key string) error {
-	accepted, err := net.Submit(ctx, request)
+	accepted, err := submitWithKey(ctx, net, request, key)
 	if err != nil {
 		return WithRetryHint(err, "--key", request.Id)
 	}
@@ -158,6 +162,14 @@ func submit(ctx context.Context, c *cli.CLI, net *client.Client, request *messag
 		return err
 	}
 	return c.WriteDocument(view.AcceptedDocument(accepted))
+}
+
+// submitWithKey submits a request. Unless the user has given its key, the client may replace that in the request.
+func submitWithKey(ctx context.Context, net *client.Client, request *messages.RunRequest, given string) (*messages.SubmitResponse, error) {
+	if given == "" {
+		ctx = client.WithReplaceableKey(ctx, func(key string) { request.Id = key })
+	}
+	return net.Submit(ctx, request)
 }
 
 // WithRetryHint says how to go on when it is not known whether what was sent with

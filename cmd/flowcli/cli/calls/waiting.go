@@ -1,10 +1,12 @@
 package calls
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/elasticcode/flow/client"
@@ -35,7 +37,12 @@ type Waiter struct {
 	stuck   bool      // it was told that its run lacks a slot
 	items   uint64    // the number of items that were printed
 	tree    *liveTree // of a workflow, where it can be drawn
+
+	newKey atomic.Pointer[string] // set if the client has replaced the request's key
 }
+
+// key returns the idempotency key under which the request was last sent.
+func (w *Waiter) key() string { return *cmp.Or(w.newKey.Load(), &w.request.Id) }
 
 // WaitFor does what waits for a call's end, and says meanwhile what goes on.
 // A limit above 0 is exact: when the network has not answered then, the state
@@ -95,7 +102,7 @@ func (w *Waiter) look(ctx context.Context, patience time.Duration) {
 		if err != nil {
 			return
 		}
-		if id, call := ByKey(ctx, w.Client, socket.Object, w.request.Id); call != nil {
+		if id, call := ByKey(ctx, w.Client, socket.Object, w.key()); call != nil {
 			w.ID, w.seen = id, call
 		}
 		return
@@ -187,7 +194,7 @@ func (w *Waiter) gaveUp(ctx context.Context, err error, over bool) (*messages.Ca
 	case w.request == nil:
 		return nil, command.WithHint(err, "to try again, run: flowcli call result "+w.ID)
 	}
-	return nil, WithRetryHint(err, "--key", w.request.Id)
+	return nil, WithRetryHint(err, "--key", w.key())
 }
 
 // printItems prints the items that have not been printed yet. For a generator, it continues until the

@@ -206,7 +206,7 @@ flowcli dead drop --type expired --yes`,
 		if ids, err = calls.ResolveDeadLetters(cmd.Context(), c, net, ids...); err != nil {
 			return err
 		}
-		d := &droppingDead{c: c, net: net, named: len(ids)}
+		d, withSkipped := &droppingDead{c: c, net: net, named: len(ids)}, f.SkipLost(net, "drop")
 		if len(ids) > 0 {
 			err = inPieces(ids, func(some []string) error { return d.drop(cmd.Context(), some) })
 		} else {
@@ -215,7 +215,7 @@ flowcli dead drop --type expired --yes`,
 		if err != nil && d.dropped == 0 {
 			return err
 		}
-		return cmp.Or(err, d.told())
+		return withSkipped(cmp.Or(err, d.told()))
 	}
 	return cmd
 }

@@ -65,6 +65,7 @@ func patchDead(ctx context.Context, c *cli.CLI, net *client.Client, f *calls.Dea
 		return err
 	}
 	var err error
+	withSkipped := f.SkipLost(net, "edit")
 	if len(ids) > 0 {
 		err = inPieces(ids, patch)
 	} else {
@@ -81,7 +82,7 @@ func patchDead(ctx context.Context, c *cli.CLI, net *client.Client, f *calls.Dea
 		c.Notef("%d changed, %d failed", done, left)
 	}
 	if left > 0 {
-		return failedLetters("edit", left, done+left, first)
+		err = failedLetters("edit", left, done+left, first)
 	}
-	return nil
+	return withSkipped(err)
 }

@@ -44,7 +44,7 @@ flowcli dead redrive --all`,
 		if ids, err = calls.ResolveDeadLetters(cmd.Context(), c, net, ids...); err != nil {
 			return err
 		}
-		r := &redriving{c: c, net: net, dry: *dry, alone: len(ids) == 1}
+		r, withSkipped := &redriving{c: c, net: net, dry: *dry, alone: len(ids) == 1}, f.SkipLost(net, "redrive")
 		if len(ids) == 0 {
 			if ids, err = f.InOrder(cmd.Context(), net); err != nil {
 				return err
@@ -54,7 +54,7 @@ flowcli dead redrive --all`,
 		if err != nil && r.sent+r.before+r.left == 0 {
 			return err
 		}
-		return cmp.Or(err, r.told())
+		return withSkipped(cmp.Or(err, r.told()))
 	}
 	return cmd
 }

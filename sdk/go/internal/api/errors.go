@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
@@ -41,6 +42,7 @@ type requestError struct {
 	needsCall  bool // as the response to a read, it means ErrNeedsCall
 	failsFast  bool // an actor is full, and the caller does not wait for capacity
 	persistent bool // the cause lasts until a user corrects it
+	code       string
 
 	notUnderstood   bool // the node does not know the method, or cannot decode the request
 	unauthenticated bool // the status was 401
@@ -64,6 +66,28 @@ func needsCall(err error) bool {
 	return errors.As(err, &e) && e.needsCall
 }
 
+// The codes of a call whose shard has no quorum. Such an attempt has stored nothing.
+const (
+	shardLost      = "SHARD_LOST"
+	keyInLostShard = "KEY_IN_LOST_SHARD" // another idempotency key can select a shard that works
+)
+
+func codeOf(err error) string {
+	var e *requestError
+	if errors.As(err, &e) {
+		return e.code
+	}
+	return ""
+}
+
+func isLostShard(err error) bool { return codeOf(err) == shardLost || codeOf(err) == keyInLostShard }
+
+// storedNothing reports whether the attempt that has failed with an error has certainly had no effect.
+func storedNothing(err error) bool {
+	op := new(net.OpError)
+	return errors.Is(err, ErrFull) || isLostShard(err) || errors.As(err, &op) && op.Op == "dial"
+}
+
 // allowRetry makes the error of a full actor temporary.
 func allowRetry(err error) {
 	var e *requestError
@@ -74,8 +98,8 @@ func allowRetry(err error) {
 
 // ErrorInfo is a node's description of an error.
 type ErrorInfo struct {
-	Kind, Op, Subject, Reason, Hint string
-	ActorFull, Persistent           bool
+	Kind, Code, Op, Subject, Reason, Hint string
+	ActorFull, Persistent                 bool
 }
 
 // Err returns the error. A retry waits for at least retryAfter.
@@ -88,7 +112,7 @@ func (i ErrorInfo) Err(retryAfter time.Duration) error {
 		message += "; " + i.Hint
 	}
 	return &requestError{kind: cmp.Or(kinds[i.Kind], ErrInvalid), message: message, retryAfter: retryAfter,
-		needsCall: i.Kind == "DEADLINE", failsFast: i.ActorFull, persistent: i.Persistent}
+		needsCall: i.Kind == "DEADLINE", failsFast: i.ActorFull, persistent: i.Persistent, code: i.Code}
 }
 
 // errorOf returns the error in a response of a node or a proxy.

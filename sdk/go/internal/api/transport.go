@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -27,6 +26,8 @@ const (
 	pollTimeout         = 20 * time.Second // for which a node waits before it responds
 	responseTimeout     = 10 * time.Second // that a response may take beyond the node's own wait
 	slowestByte         = time.Microsecond // of a transfer
+
+	maxNewKeys = 256 // of one request
 
 	fullWarningDelay, fullWarningInterval = time.Second, 10 * time.Second
 )
@@ -100,6 +101,7 @@ type Request struct {
 	Polls  bool   // the node waits before it responds
 
 	WaitsForRoom bool // it is retried while its actor is full
+	HasNewKey    bool // the field id comes from NewKey, so Post may replace it to avoid a shard without a quorum
 }
 
 // ReadMethod runs a read-only method without storing a call.
@@ -122,13 +124,21 @@ type Direct interface {
 // Post sends a request, and decodes its response. If the response has a method Valid, that method
 // keeps a proxy's own page from counting as success.
 func (t *Transport) Post(ctx context.Context, r Request, response any) error {
-	wait := pollTimeout
+	wait, newKeys := pollTimeout, 0
 	return t.retry(ctx, func(e endpoint) error {
 		limit := responseTimeout
 		if r.Polls {
 			r.Fields["timeout"], limit = wait.Milliseconds(), limit+wait
 		}
-		err := e.explainUnknown(ctx, e.post(ctx, r, limit, response))
+		err := e.post(ctx, r, limit, response)
+		for ; r.HasNewKey && codeOf(err) == keyInLostShard && newKeys < maxNewKeys; newKeys++ {
+			r.Fields["id"] = NewKey()
+			err = e.post(ctx, r, limit, response)
+		}
+		if err != nil && !storedNothing(err) && !isUnauthenticated(err) { // another key could now create a second call
+			r.HasNewKey = false
+		}
+		err = e.explainUnknown(ctx, err)
 		if r.WaitsForRoom {
 			allowRetry(err)
 		}
@@ -203,9 +213,8 @@ func (t *Transport) retry(ctx context.Context, try func(endpoint) error) error {
 		if refusal != nil && (refusal.persistent || refusal.failsFast && !uncertain) {
 			return refusal
 		}
-		if op := new(net.OpError); !errors.Is(err, ErrFull) {
-			uncertain = uncertain || !errors.As(err, &op) || op.Op != "dial"
-			t.preferred.Store((i + 1) % count)
+		if uncertain = uncertain || !storedNothing(err); !errors.Is(err, ErrFull) && !isLostShard(err) {
+			t.preferred.CompareAndSwap(i, (i+1)%count) // other requests keep a node that works
 		}
 		if tries == 1 {
 			deadline = time.Now().Add(cmp.Or(t.Config.RetryTimeout, defaultRetryTimeout))

@@ -34,7 +34,10 @@ class Group:
     # Until the group is accepted:
     request: Mapping[str, Any] = {}  # the fields that all its calls share
     lane = ""  # the name of its lane
+    shard: str | None = None  # as in its Lane
     key = ""
+    new_keys = 0  # how often a generated key may still be replaced to avoid a lost shard
+    blocking = False  # its parent waits for it
     parent = ""  # id of the call whose function submitted it
     owner = ""  # the attempt that submitted it, in a worker
     size = 0  # bytes

@@ -243,14 +243,14 @@ class Mux:
                 log(logging.WARNING, "waiting for %d submitted calls to become durable before the process exits", self.outbox.calls)
         self.failures.log(everything=True)
 
-    def enqueue(self, network: Network, request: Mapping[str, Any], data: str | None, size: int, parent: str, owner: str, timeout: float) -> Group:
-        """Queues a call with a key. The caller must wait while time_left() is positive, and then call finish().
+    def enqueue(self, network: Network, request: Mapping[str, Any], data: str | None, size: int, parent: str, owner: str, timeout: float, *, blocking: bool = False) -> Group:
+        """Queues a call with a key of its own. The caller must wait while time_left() is positive, and then call finish().
 
         The outbox's limits do not apply, because the number of waiting callers limits these calls.
         """
         with self.lock:
-            group, _ = self.outbox.add(network, request, data, size, parent, owner)
-            group.timeout = max(timeout, 0.001)
+            group, _ = self.outbox.add(network, {**request, "key": request.get("key")}, data, size, parent, owner)  # this keeps it out of batches
+            group.timeout, group.blocking = max(timeout, 0.001), blocking
         self._started().wake()
         return group
 
@@ -274,6 +274,31 @@ class Mux:
             return []
         with self.lock:
             return [(lane, group, max(len(group.data) - 1, 0)) for lane, group in self.outbox.newest(*sources or [None])]
+
+    def set_aside(self, *owners: str, until: float) -> list[Group]:
+        """Returns the groups that unsent() no longer covers, if they were queued by a time. They are of the given owners, or of anyone."""
+        with self.lock:
+            return [group for group in self.outbox.set_aside() if group.queued <= until and (not owners or group.owner in owners)]
+
+    def has_parked(self, network: Network, socket: str) -> bool:
+        if not self.outbox.lanes:
+            return False
+        with self.lock:
+            return self.outbox.has_parked(network, socket)
+
+    def wait_unless_parked(self, group: Group, index: int, timeout: float | None = None) -> bool:
+        """Is like wait_accepted(), but also ends when the call is parked."""
+        deadline = None if timeout is None else time.monotonic() + timeout
+        while True:
+            with self.lock:
+                group, index = group.locate(index)
+                if group.first or group.error is not None or group.shard:
+                    return True
+                signal = Signal()
+                self.outbox.on_progress.append(signal)
+            self._started().wake()  # submit() may have deferred that
+            if not self._block_lending(signal, None if deadline is None else max(deadline - time.monotonic(), 0.0)):
+                return False
 
     def wait_accepted(self, group: Group, index: int, timeout: float | None = None) -> bool:
         """Waits until a call is durable or rejected, and reports whether that happened in time."""
@@ -392,8 +417,12 @@ def _flush_attempt() -> None:
 def _flush(forget_others: bool) -> None:
     mux, attempt = current(), owner()
     # Threads that do not carry the call's context submit without an owner.
-    for _, group, index in mux.unsent(attempt, "") if attempt else mux.unsent():
+    owners, began = (attempt, "") if attempt else (), time.monotonic()
+    for _, group, index in mux.unsent(*owners):
         mux.wait_accepted(group, index)
+    while groups := mux.set_aside(*owners, until=began):  # one may have been split meanwhile
+        for group in groups:
+            mux.wait_accepted(group, 0)
     mux.failures.log(everything=True)
     error = mux.failures.take(attempt, forget_others=forget_others)
     if error is not None:

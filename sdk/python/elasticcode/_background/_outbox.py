@@ -1,4 +1,8 @@
-"""Submitted calls that are not durable yet. They are sent in order for each lane, with one request in flight."""
+"""Submitted calls that are not durable yet. They are sent in order for each lane, with one request in flight.
+
+A shard that does not respond must not delay the others. So the groups for which a node names their shard are *parked*
+in a lane for that shard, or get a new key. Both kinds leave their lane in order, and have requests of their own.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,7 @@ from collections.abc import Mapping
 from contextlib import nullcontext
 from functools import partial
 from itertools import islice
-from typing import Any, Callable
+from typing import Any, Callable, Optional
 
 from .._transport import _client, _keywords, _policy
 from .._transport._client import Network, Request
@@ -29,8 +33,12 @@ _SEND_TIMEOUT = 5.0  # seconds that a node may take for a request, plus one for 
 _SPLIT_AFTER = 5.0  # seconds without space for a whole batch, after which its calls are sent one by one
 _GRACE = 0.5  # seconds that an expired call waits for a response, which can prove that a full mailbox rejected it
 WAITS_FOR_ROOM = "waits for room"  # marks a request that is retried while its actor is full; it is not sent
+_REKEYED = ""  # the shard of a lane whose groups have new keys
 
 ACTOR_CLASSES: set[str] = set()  # the names of those for which this process has created a handle
+
+
+_Channel = tuple[Network, Optional[str]]  # lanes that share their requests
 
 
 def lane_of(socket: str) -> str:
@@ -46,8 +54,10 @@ def lane_of(socket: str) -> str:
 class Lane:
     """The unsent groups for one socket or actor class, or all unsent workflows."""
 
-    def __init__(self, network: Network, name: str) -> None:
+    def __init__(self, network: Network, name: str, shard: str | None) -> None:
         self.network, self.name = network, name
+        self.shard = shard  # None for new groups, or else _REKEYED or the shard that they are parked for
+        self.channel: _Channel = network, shard if not shard else "parked"
         self.groups: deque[Group] = deque()
         # The newest group for each socket: of each thread, of each owner, and of anyone (None).
         self.last: dict[tuple[int | str | None, str], Group] = {}
@@ -58,14 +68,19 @@ class Lane:
 
 
 class Outbox:
-    """Callers of add(), has_space(), newest(), time_left() and abandon() hold the lock. The other methods run on the I/O thread."""
+    """Callers of add(), has_space(), newest(), set_aside(), has_parked(), time_left() and abandon() hold the lock.
+
+    The other methods run on the I/O thread.
+    """
 
     def __init__(self, mux: object, lock: threading.RLock, failures: Failures, accepted: Callable[[Group], None]) -> None:
-        self.lanes: dict[tuple[Network, str], Lane] = {}
+        self.lanes: dict[tuple[Network, str, str | None], Lane] = {}
         self.calls = self.bytes = 0
         self.on_progress: list[Listener] = []
         self._mux, self._lock, self._failures, self._accepted = mux, lock, failures, accepted
-        self._sending: set[Network] = set()
+        self._sending: set[_Channel] = set()
+        self._by_shard: set[Network] = set()  # their last response for new groups has named a shard
+        self._skip = 0  # parked groups try each node in turn, because one may be cut off from their shard
         self._thread = threading.local()  # `latest` is a weak reference to the thread's newest group
 
     def has_space(self, size: int) -> bool:
@@ -84,7 +99,7 @@ class Outbox:
             group = Group(network)
             group.mux, group.lane = self._mux, lane.name
             group.request, group.parent, group.owner, group.queued = request, parent, owner, time.monotonic()
-            group.key = request.get("key") or _client.new_key()
+            group.key, group.new_keys = request.get("key") or _client.new_key(), 0 if request.get("key") else _client.MAX_NEW_KEYS
             group.sealed = "key" in request or "workflow" in request or "positional" in request  # these fit in no batch
             if UPLOADS in request:
                 group.sealed, group.uploading = True, bool(request[UPLOADS].contents)
@@ -110,24 +125,32 @@ class Outbox:
     def adopt(self, group: Group) -> None:
         """Queues a sealed group that this process inherited."""
         assert group.network is not None
-        group.queued = time.monotonic()
+        group.queued, group.shard = time.monotonic(), None
         lane = self._lane(group.network, group.lane)
         lane.groups.append(group)
         lane.last[None, group.request.get("socket", "")] = group
         self.calls += group.count
         self.bytes += group.size
 
-    def _lane(self, network: Network, name: str) -> Lane:
-        return self.lanes.get((network, name)) or self.lanes.setdefault((network, name), Lane(network, name))
+    def _lane(self, network: Network, name: str, shard: str | None = None) -> Lane:
+        return self.lanes.get((network, name, shard)) or self.lanes.setdefault((network, name, shard), Lane(network, name, shard))
 
     def newest(self, *sources: int | str | None) -> list[tuple[Lane, Group]]:
-        """Returns the last group for each socket from the given threads or owners. A socket's groups complete in order."""
+        """Returns the last group for each socket from the given threads or owners. A socket's groups complete or are set aside in order."""
         return [(lane, group) for lane in self.lanes.values() for (source, _), group in lane.last.items() if source in sources]
+
+    def set_aside(self) -> list[Group]:
+        """Returns the groups that are parked or have a new key."""
+        return [group for lane in self.lanes.values() if lane.shard is not None for group in lane.groups]
+
+    def has_parked(self, network: Network, socket: str) -> bool:
+        """Reports whether a new call to a socket could overtake a parked one, unless it goes through the outbox."""
+        return any(shard and other is network and name == lane_of(socket) for other, name, shard in self.lanes)
 
     def time_left(self, group: Group) -> float:
         """Returns the seconds until a group with a timeout expires. Time in a lane that advances does not count."""
         assert group.network is not None
-        lane = self.lanes.get((group.network, group.lane))
+        lane = self.lanes.get((group.network, group.lane, group.shard))
         if lane is None or group.first or group.error is not None:
             return 0.0
         grace = _GRACE if group.sending and isinstance(lane.error, Full) else 0.0
@@ -140,7 +163,7 @@ class Outbox:
         """
         assert group.network is not None
         group.abandoned = True
-        return _expiry_error(group, group.timeout, self._lane(group.network, group.lane).error)
+        return _expiry_error(group, group.timeout, self._lane(group.network, group.lane, group.shard).error)
 
     def before_fork(self) -> None:
         """Fixes the content and key of every group, because the child may send it too."""
@@ -162,25 +185,33 @@ class Outbox:
             group.uploading, group.queued = False, time.monotonic()
 
     def send(self, loop: Loop) -> None:
-        """Starts a request for each network that has none in flight."""
+        """Starts a request for each channel that has none in flight."""
         if not self.lanes:
             return
         self._drop_abandoned()
         with self._lock:
-            due = {network: self._select(network) for network in {network for network, _ in self.lanes} - self._sending}
-        for network, items in due.items():
+            due = {channel: self._select(channel) for channel in {lane.channel for lane in self.lanes.values()} - self._sending}
+        for channel, items in due.items():
             if not items:
                 continue
             try:
-                request = _request(network, [group for _, group in items])
+                request = _request(channel[0], [group for _, group in items], self._shard_fields(items[0][0]), self._skip if items[0][0].shard else None)
             except Exception as error:  # such as an option that is not JSON
                 for _, group in items:
                     group.sending = False
                 self._reject_request(items, error if isinstance(error, FlowError) else Refused(str(as_flow_error(error))))
                 loop.wake()
                 continue
-            self._sending.add(network)
+            self._sending.add(channel)
             Exchange(loop, request, partial(self._completed, loop, request, items, time.monotonic())).start()
+
+    def _shard_fields(self, lane: Lane) -> dict[str, Any]:
+        """Returns the fields that keep a lane's request from waiting for a lost shard, or from overtaking its parked groups."""
+        if lane.shard is not None:
+            return {"byShard": True}
+        with self._lock:
+            parked = sorted({shard for network, _, shard in self.lanes if shard and network is lane.network})
+        return {"parkedShards": parked} if parked else {"byShard": True} if lane.network in self._by_shard else {}
 
     def _drop_abandoned(self) -> None:
         with self._lock:
@@ -189,16 +220,17 @@ class Outbox:
             while lane.groups and lane.groups[0].abandoned and not lane.groups[0].sending:
                 self._fail(lane, lane.groups[0], Unreachable("the caller stopped waiting before the call was accepted"))
 
-    def _select(self, network: Network) -> list[tuple[Lane, Group]]:
+    def _select(self, channel: _Channel) -> list[tuple[Lane, Group]]:
         items: list[tuple[Lane, Group]] = []
         now, size = time.monotonic(), 0
         for name, lane in list(self.lanes.items()):
             if not lane.groups:  # KeyboardInterrupt ended add() halfway
                 del self.lanes[name]
-            if lane.network is not network or lane.resume_at > now:
+            if lane.channel != channel or lane.resume_at > now:
                 continue
             lane.window = min(2 * lane.window, _MAX_ITEMS)
-            for group in islice((group for group in lane.groups if not group.abandoned), 1 if lane.error else lane.window):
+            window = 1 if lane.error and lane.shard is None else lane.window  # any parked group may get a new key
+            for group in islice((group for group in lane.groups if not group.abandoned), window):
                 if group.uploading:
                     break
                 size += group.size
@@ -212,33 +244,90 @@ class Outbox:
         return items
 
     def _completed(self, loop: Loop, request: Request, items: list[tuple[Lane, Group]], started: float, outcome: Outcome) -> None:
-        network = request.network
-        self._sending.discard(network)
-        uncertain = request.uncertain
+        self._sending.discard(items[0][0].channel)
+        uncertain, shards = request.uncertain, {}
         try:
             results = outcome if isinstance(outcome, FlowError) else _results(request, outcome, len(items))
+            shards = {} if isinstance(outcome, FlowError) else {at: str(r["shard"]) for at, r in enumerate(outcome["results"]) if "shard" in r}
         except (LookupError, TypeError, ValueError, AttributeError):
             results, uncertain = Unreachable("the node sent a malformed response to the submitted calls"), True
         for _, group in items if uncertain else ():
             group.uncertain = True
         try:
-            self._handle(loop, network, items, results, started)
+            if isinstance(results, FlowError):
+                self._handle_failure(loop, items, results, started)
+            else:
+                self._note_shards(request, items[0][0], results, shards)
+                self._apply(loop, *self._divert(loop, items, results, shards, started), started)
         finally:
             for _, group in items:  # last, so that abandon() never takes an accepted group for a rejected one
                 group.sending = False
 
-    def _handle(self, loop: Loop, network: Network, items: list[tuple[Lane, Group]], results: list[str | FlowError | None] | FlowError, started: float) -> None:
-        if isinstance(results, (Unreachable, Full)):
+    def _handle_failure(self, loop: Loop, items: list[tuple[Lane, Group]], error: FlowError, started: float) -> None:
+        if isinstance(error, (Unreachable, Full)):
             with self._lock:
-                lanes = [lane for lane in self.lanes.values() if lane.network is network]
-            for lane in lanes if isinstance(results, Unreachable) else {lane for lane, _ in items}:
-                self._hold(loop, lane, results, started)
-        elif isinstance(results, FlowError):
-            self._reject_request(items, results)
+                lanes = [lane for lane in self.lanes.values() if lane.channel == items[0][0].channel]
+            for lane in lanes if isinstance(error, Unreachable) else {lane for lane, _ in items}:
+                self._hold(loop, lane, error, started)
         else:
-            self._apply(loop, items, results, started)
+            self._reject_request(items, error)
+
+    def _note_shards(self, request: Request, lane: Lane, results: list[str | FlowError | None], shards: Mapping[int, str]) -> None:
+        """Prepares the next request of a lane's channel."""
+        if lane.shard is None:
+            (self._by_shard.add if shards else self._by_shard.discard)(lane.network)
+        elif lane.shard and any(isinstance(result, str) for result in results):
+            self._skip = 0
+            request.prefer_node()
+        elif lane.shard:
+            self._skip += 1
+
+    def _divert(
+        self, loop: Loop, items: list[tuple[Lane, Group]], results: list[str | FlowError | None], shards: Mapping[int, str], started: float
+    ) -> tuple[list[tuple[Lane, Group]], list[str | FlowError | None]]:
+        """Parks the groups whose shard is named, or gives them new keys. Returns the other items and their results."""
+        if not shards:
+            return items, results
+        diverted: set[int] = set()
+        held: dict[Lane, FlowError] = {}
+        with self._lock:
+            for at, shard in shards.items():
+                (lane, group), error = items[at], results[at]
+                if isinstance(error, FlowError) and error._code == _client.KEY_IN_LOST_SHARD and group.new_keys and not group.uncertain:
+                    group.key, group.new_keys = _client.new_key(), group.new_keys - 1
+                    self._move(lane, group, _REKEYED)
+                elif lane.shard:  # it is parked already
+                    continue
+                else:
+                    parked = self._move(lane, group, shard)
+                    if isinstance(error, FlowError):
+                        group.uncertain |= _is_uncertain(error)
+                        held[parked] = error
+                diverted.add(at)
+            listeners, self.on_progress = self.on_progress, []
+        notify(listeners)
+        for lane, cause in held.items():
+            if lane.error is None:  # otherwise its own requests pause it
+                self._hold(loop, lane, cause, started)
+        return [item for at, item in enumerate(items) if at not in diverted], [result for at, result in enumerate(results) if at not in diverted]
+
+    def _move(self, lane: Lane, group: Group, shard: str) -> Lane:
+        """Appends a group to the lane for a shard, and returns that lane. The caller holds the lock."""
+        to = self._lane(lane.network, lane.name, shard)
+        if to is not lane:
+            to.moved = to.moved or lane.moved
+            lane.groups.remove(group)
+            to.groups.append(group)
+            group.shard = shard
+        if not lane.shard:
+            lane.error = None
+        if not lane.groups:
+            del self.lanes[lane.network, lane.name, lane.shard]
+        return to
 
     def _apply(self, loop: Loop, items: list[tuple[Lane, Group]], results: list[str | FlowError | None], started: float) -> None:
+        if not items:
+            return
         self._note_progress(items, results)
         listeners: list[Listener] = []
         held: dict[Lane, FlowError] = {}
@@ -252,7 +341,7 @@ class Outbox:
                     lane.window, lane.moved = 1, time.monotonic()  # a node skips the rest of a lane after each such call
                     self._reject(lane, group, result)
                 elif isinstance(result, (Unreachable, Full)):
-                    group.uncertain |= isinstance(result, Unreachable)
+                    group.uncertain |= _is_uncertain(result)
                     held[lane] = result
                 elif result is not None and _is_spread_class(group, result):
                     unbatched.setdefault(lane, (group, result))
@@ -271,7 +360,7 @@ class Outbox:
         held = {lane for (lane, _), result in zip(items, results) if isinstance(result, (Unreachable, Full))}
         with self._lock:
             for lane in self.lanes.values():
-                if lane.network is items[0][0].network and lane.error is None and lane not in held and (lane in served or lane not in sent):
+                if lane.channel == items[0][0].channel and lane.error is None and lane not in held and (lane in served or lane not in sent):
                     lane.moved = time.monotonic()
 
     def _reject_request(self, items: list[tuple[Lane, Group]], error: FlowError) -> None:
@@ -327,6 +416,7 @@ class Outbox:
             for index, (part, data) in enumerate(zip(parts, group.data)):
                 part.request, part.parent, part.owner, part.queued, part.lane = group.request, group.parent, group.owner, group.queued, group.lane
                 part.key = f"{group.key}/{index}" if group.forked else _client.new_key()  # a child process must choose the same keys
+                part.shard, part.new_keys = group.shard, 0 if group.forked else group.new_keys
                 part.data, part.size = [data], size_of(data)
             at = lane.groups.index(group)
             lane.groups.rotate(-at)
@@ -348,7 +438,7 @@ class Outbox:
             lane.groups.remove(group)
             self.calls, self.bytes = self.calls - group.count, self.bytes - group.size
             if not lane.groups:
-                del self.lanes[lane.network, lane.name]
+                del self.lanes[lane.network, lane.name, lane.shard]
             elif len(lane.last) > _MAX_ITEMS:
                 lane.last = {source: last for source, last in lane.last.items() if not last.first and not last.error}
             listeners, self.on_progress = self.on_progress, []
@@ -367,6 +457,11 @@ class Outbox:
 def _option_types(request: Mapping[str, Any]) -> tuple[type, ...]:
     """Returns the types of the numeric options. True and numpy's 1 equal 1, but a call with them is refused."""
     return type(request.get("priority")), *map(type, request.get("policy", EMPTY).values())
+
+
+def _is_uncertain(error: FlowError) -> bool:
+    """Reports whether the attempt that has failed with an item's error may have stored it."""
+    return isinstance(error, Unreachable) and error._code not in _client.LOST_SHARD
 
 
 def _is_spread_class(group: Group, error: FlowError) -> bool:
@@ -423,7 +518,7 @@ def _may_share_request(first: Group, second: Group) -> bool:
     return "tracestate" not in first.request and "tracestate" not in second.request or trace_of(first.request) == trace_of(second.request)
 
 
-def _request(network: Network, groups: list[Group]) -> Request:
+def _request(network: Network, groups: list[Group], options: Mapping[str, Any] = EMPTY, skip: int | None = None) -> Request:
     transfer = sum(group.size for group in groups) / (1 << 20)
     # A silent node must leave a waiting caller time for another node.
     silence = min(group.timeout or math.inf for group in groups) / min(len(network.addresses), 2) + transfer
@@ -434,12 +529,14 @@ def _request(network: Network, groups: list[Group]) -> Request:
         fields = fields_of(group.request, group.key, group.data if group.count > 1 else group.data[0] if group.data else None)
         kind = "batch" if group.count > 1 else "run"
         items.append({kind: fields, "parent": group.parent} if group.parent else {kind: fields})
-    return Request(network, "Tasks/Send", {"items": items, "timeout": math.ceil(wait * 1000)}, wait=wait, silence=silence, retry_for=0, trace=trace)
+        if group.blocking:
+            items[-1]["blocking"] = True
+    return Request(network, "Tasks/Send", {"items": items, "timeout": math.ceil(wait * 1000), **options}, wait=wait, silence=silence, retry_for=0, trace=trace, skip=skip)
 
 
 def _results(request: Request, response: Mapping[str, Any], count: int) -> list[str | FlowError | None]:
     """Returns for each item its first id, its error, or None if it was skipped."""
-    results = [None if r.get("skipped") else _client.item_error(request.network, r["error"]) if "error" in r else str(r["id"]) for r in response["results"]]
+    results = [None if r.get("skipped") else _client.item_error(request.network, r["error"], of_shard="shard" in r) if "error" in r else str(r["id"]) for r in response["results"]]
     if len(results) != count:
         raise ValueError
     return results

@@ -121,13 +121,34 @@ def _enqueue(network: Network, request: Mapping[str, Any], data: str | None, par
             return _enqueue(network, *final, parent, timeout)
     deadline, key, mux = time.monotonic() + timeout, request.get("key") or _client.new_key(), _mux.current()
     for lane, group, index in mux.unsent(threading.get_ident()):
-        if not mux.wait_accepted(group, index, deadline - time.monotonic()):
+        if not mux.wait_unless_parked(group, index, deadline - time.monotonic()):
             raise _held_back(lane, key, timeout)
     try:
+        if mux.has_parked(network, request.get("socket", "")):
+            return _send_behind_parked(network, request, data, parent, deadline - time.monotonic())
         response = _send(request, key, data, lambda fields: Request(network, "Tasks/Submit", fields, deadline=deadline, limit=timeout, parent=parent, trace=trace_of(request)))
     except NotFound as error:
         return _enqueue_expected(network, {**request, "key": key}, data, parent, timeout, error)
     return Result(response["id"], network=network)
+
+
+def _send_behind_parked(network: Network, request: Mapping[str, Any], data: str | None, parent: str, timeout: float, blocking: bool = False) -> Result[Any]:
+    """Sends a call through the outbox, where it waits only if earlier calls to its own shard are parked."""
+    mux = _mux.current()
+    group = mux.enqueue(network, request, data, _size(request) + size_of(data or ""), parent, "", timeout, blocking=blocking)
+    if (error := _wait_durable(mux, group)) is not None:
+        raise error
+    return Result._of(group, 0)
+
+
+def _wait_durable(mux: _mux.Mux, group: Group) -> FlowError | None:
+    """Waits for a group from Mux.enqueue(), and returns its error."""
+    try:
+        while (left := mux.time_left(group)) > 0:
+            mux.wait_accepted(group, 0, min(left, _client.POLL_TIMEOUT))
+    finally:
+        error = mux.finish(group)
+    return error
 
 
 def _enqueue_expected(network: Network, request: Mapping[str, Any], data: str | None, parent: str, timeout: float, missing: NotFound) -> Result[Any]:
@@ -138,7 +159,7 @@ def _enqueue_expected(network: Network, request: Mapping[str, Any], data: str | 
 def _send(request: Mapping[str, Any], key: str, data: str | None, build: Callable[[dict[str, Any]], Request]) -> dict[str, Any]:
     """Sends one call from this thread."""
     sent = build(fields_of(request, key, data))
-    sent.waits_for_room = WAITS_FOR_ROOM in request
+    sent.waits_for_room, sent.new_keys = WAITS_FOR_ROOM in request, 0 if request.get("key") else _client.MAX_NEW_KEYS
     return sent.run()
 
 
@@ -180,11 +201,7 @@ def begin_enqueue(request: dict[str, Any], data: str | None, timeout: float) -> 
     mux, group = _mux.current(), _queue_awaited(request, data, timeout)
 
     def wait() -> None:
-        try:
-            while (left := mux.time_left(group)) > 0:
-                mux.wait_accepted(group, 0, min(left, _client.POLL_TIMEOUT))
-        finally:
-            error = mux.finish(group)
+        error = _wait_durable(mux, group)
         if isinstance(error, NotFound):
             _enqueue_expected(_client.current(), request, data, group.parent, min(timeout, _client.RETRY_TIMEOUT), error)
         elif error is not None:
@@ -196,7 +213,6 @@ def begin_enqueue(request: dict[str, Any], data: str | None, timeout: float) -> 
 def _queue_awaited(request: dict[str, Any], data: str | None, timeout: float) -> Group:
     """Queues a call whose caller waits until it is durable. It has its own key, so that the caller can resend it."""
     parent, owner = _add_context(request)
-    request["key"] = request.get("key") or _client.new_key()
     return _mux.current().enqueue(_client.current(), request, data, _size(request) + size_of(data or ""), parent, owner, timeout)
 
 
@@ -209,7 +225,9 @@ def run(request: dict[str, Any], data: str | None) -> Result[Any]:
     if isinstance(network, Here):
         return _run_here(network, {**request, "blocking": True}, data)
     for _, group, index in mux.unsent(threading.get_ident()):
-        mux.wait_accepted(group, index)
+        mux.wait_unless_parked(group, index)
+    if mux.has_parked(network, request.get("socket", "")):
+        return _send_behind_parked(network, request, data, parent, _client.RETRY_TIMEOUT, blocking=True)
     # A slow call returns its id after a second, so that Ctrl-C can name it and a notebook can show it.
     wait = 1.0 + (_size(request) + len(data or "")) // (1 << 20)
     key, request["timeout"] = request.get("key") or _client.new_key(), int(wait * 1000)

@@ -30,6 +30,12 @@ _MIN_TIMEOUT = 0.001  # a socket refuses a negative timeout, and does not block 
 _SMALL_BODY = 64 << 10  # a request up to this size takes no noticeable time to transfer
 _MAX_IDLE = 128  # idle connections kept for each address
 _MAX_REDIRECTS = 5
+MAX_NEW_KEYS = 256  # that replace the generated key of one call
+
+# The codes of a call whose shard has no quorum. Such an attempt has stored nothing. After KEY_IN_LOST_SHARD, another
+# idempotency key can select a shard that works.
+KEY_IN_LOST_SHARD = "KEY_IN_LOST_SHARD"
+LOST_SHARD = ("SHARD_LOST", KEY_IN_LOST_SHARD)
 
 # The field that a successful response must have. A proxy's own page must never count as success.
 _REQUIRED = {"Tasks/Run": "id", "Tasks/Submit": "id", "Tasks/SubmitBatch": "first", "Tasks/Send": "results", "Workflows/Rerun": "id", "Tasks/Result": "state"}
@@ -190,6 +196,7 @@ class Request:
     is tried at least once. With a deadline, on the monotonic clock, the request ends by then, and limit is the
     timeout that the deadline came from. parent is the id of the call whose function sends the request. trace is lines
     for the request's head. silence shortens the time for which an attempt without a deadline may go unanswered.
+    With skip, the request starts that many addresses after the preferred one, and its success changes no preference.
     """
 
     def __init__(
@@ -205,15 +212,17 @@ class Request:
         limit: float = 0.0,
         parent: str = "",
         trace: bytes = b"",
+        skip: int | None = None,
     ) -> None:
         _worker.before_request()
         self.network, self.method, self.deadline, self._silence = network, method, deadline, silence
         self.uncertain = False  # an earlier attempt may have taken effect
         self._fields, self._wait, self._retry_for, self._parent, self._trace = fields, wait, retry_for, parent, trace
         self._body = _encode(fields).encode("utf-8", "surrogatepass")
-        self._index = network._preferred
+        self._index, self._skips = (network._preferred + (skip or 0)) % len(network.addresses), skip is not None
         self.endpoint, self._path = network._endpoint(self._index), "/flow.v1." + method
         self.waits_for_room = False  # it is retried while its actor is full
+        self.new_keys = 0  # how often the field id may still be replaced to avoid a lost shard
         self._failures = self._redirects = 0
         self._until, self._pause, self._retry_after = deadline, 0.01, 0.0
         self._error: FlowError | None = None  # the most informative failure so far
@@ -306,7 +315,8 @@ class Request:
             too_old = _version_check.problem(str(answer.get("version", ""))) if isinstance(answer, dict) else ""
             raise Refused(too_old) if too_old else self._not_understood
         if status == 200 and isinstance(answer, dict) and (self.method not in _REQUIRED or answer.get(_REQUIRED[self.method])):
-            self.network._preferred = self._index
+            if not self._skips:
+                self.prefer_node()
             return answer
         if 300 <= status < 400:
             return self._redirect(status, response.headers.get("location", ""))
@@ -328,6 +338,10 @@ class Request:
         self.uncertain = True
         return self._retry(Unreachable(message), retry_after)
 
+    def prefer_node(self) -> None:
+        """Makes later requests start with the node of this one's last attempt."""
+        self.network._preferred = self._index
+
     def _node_error(self, answer: Mapping[str, Any], retry_after: float) -> float:
         error, creates = refusal(answer), self.method in _CREATES_CALLS
         if _version_check.is_not_understood(answer) and not self.method.startswith("Blobs/"):
@@ -337,6 +351,12 @@ class Request:
         polls = self._wait and self.method in _POLLS
         if error._persistent:
             raise Unreachable(str(error))
+        if error._code == KEY_IN_LOST_SHARD and self.new_keys and not self.uncertain:
+            self._fields, self.new_keys = {**self._fields, "id": new_key()}, self.new_keys - 1
+            self._body = _encode(self._fields).encode("utf-8", "surrogatepass")
+            return 0.0
+        if error._code in LOST_SHARD:
+            return self._retry(_unreachable(str(error), error._code), error._retry_after, from_node=True)
         if answer["code"] == "unavailable" or (creates or polls) and answer["code"] in ("deadline_exceeded", "canceled"):
             self.uncertain = True
             if answer["code"] == "deadline_exceeded" and self._wait:  # the node needs longer, for example for a large result
@@ -369,9 +389,9 @@ class Request:
             self._error, self._from_node = error, from_node
         self._retry_after = max(self._retry_after, retry_after)
         self._failures += 1
-        self._index = (self._index + 1) % len(network.addresses)
-        if not isinstance(error, Full):
-            network._preferred = self._index
+        was_preferred, self._index = self._index == network._preferred, (self._index + 1) % len(network.addresses)
+        if was_preferred and not isinstance(error, Full) and error._code not in LOST_SHARD:  # other requests keep a node that works
+            self.prefer_node()
         pause = 0.0
         if self._failures % len(network.addresses) == 0:
             pause = max(self._pause, self._retry_after)
@@ -452,13 +472,23 @@ def warn_full(error: Full) -> None:
             logging.getLogger("elasticcode").warning("waiting for capacity: %s", error)
 
 
-def item_error(network: Network, info: Mapping[str, Any]) -> FlowError:
-    """Returns the exception for one item of Tasks/Send or Tasks/Wait. Unreachable and Full are temporary."""
+def _unreachable(message: str, code: str) -> Unreachable:
+    error = Unreachable(message)
+    error._code = code
+    return error
+
+
+def item_error(network: Network, info: Mapping[str, Any], *, of_shard: bool = False) -> FlowError:
+    """Returns the exception for one item of Tasks/Send or Tasks/Wait. Unreachable and Full are temporary.
+
+    of_shard says that the node has named the item's shard as the cause.
+    """
     subject = " ".join(filter(None, (info.get("op"), info.get("subject"))))
     message = (subject + ": " if subject else "") + "; ".join(filter(None, (info.get("reason"), info.get("hint"))))
     if info.get("kind") in ("UNAVAILABLE", "NOT_LEADER", "DEADLINE"):
-        network._preferred = (network._preferred + 1) % len(network.addresses)  # this node may be cut off from the others
-        return Unreachable(message)
+        if not of_shard:
+            network._preferred = (network._preferred + 1) % len(network.addresses)  # this node may be cut off from the others
+        return _unreachable(message, _code_of(info))
     return refusal({"message": message, "details": [{"debug": info}]})
 
 

@@ -1,0 +1,178 @@
+package api_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"connectrpc.com/connect"
+
+	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/shard"
+	"github.com/elasticcode/flow/messages"
+)
+
+// sendNaming sends a request. Its summary marks the results that name a shard with "@", and it returns those shards.
+func (s shardedShop) sendNaming(m *messages.SendRequest) (summary string, shards []string) {
+	s.T.Helper()
+	response, err := s.Tasks.Send(s.Within(), connect.NewRequest(m))
+	if err != nil {
+		s.T.Fatal(err)
+	}
+	words := strings.Fields(sendSummary(response.Msg.Results))
+	for i, r := range response.Msg.Results {
+		if r.Shard != "" {
+			words[i], shards = words[i]+"@", append(shards, r.Shard)
+		}
+	}
+	return strings.Join(words, " "), slices.Compact(shards)
+}
+
+// cartItems returns a call for an actor of each of some partitions.
+func cartItems(prefix string, owners ...messages.GroupID) (items []*messages.SendItem) {
+	for i, owner := range owners {
+		items = append(items, runItem("shop.Cart.add", fmt.Sprint(prefix, i), fmt.Sprintf("[%q]", actorAt(owner))))
+	}
+	return items
+}
+
+func TestALostShardDelaysOnlyItsOwnItemsOfALane(t *testing.T) {
+	for _, c := range []struct {
+		isKnown        bool
+		plain, byShard string
+	}{
+		{true, "new UNAVAILABLE@ skipped skipped", "duplicate UNAVAILABLE@ new UNAVAILABLE@"},
+		{false, "new UNAVAILABLE@ UNAVAILABLE UNAVAILABLE", "duplicate UNAVAILABLE@ duplicate UNAVAILABLE@"},
+	} {
+		s := newShardedCarts(t, 3)
+		s.Lose(3, c.isKnown)
+		items := cartItems("first", 2, 3, 2, 3)
+		if got, _ := s.sendNaming(&messages.SendRequest{Items: items}); got != c.plain {
+			t.Errorf("without byShard, got %s, want %s", got, c.plain)
+		}
+		got, parked := s.sendNaming(&messages.SendRequest{Items: items, ByShard: true})
+		if got != c.byShard || len(parked) != 1 {
+			t.Fatalf("with byShard, got %s for the shards %q, want %s", got, parked, c.byShard)
+		}
+		s.Restore(3)
+		later := cartItems("later", 3, 2, 3)
+		if got, again := s.sendNaming(&messages.SendRequest{Items: later, ParkedShards: parked}); got != "skipped@ new skipped@" || !slices.Equal(again, parked) {
+			t.Errorf("behind the parked shard, got %s for the shards %q", got, again)
+		}
+		if got, _ := s.sendNaming(&messages.SendRequest{Items: []*messages.SendItem{items[1], items[3], later[0], later[2]}, ByShard: true}); got != "new new new new" {
+			t.Errorf("the parked items are %s", got)
+		}
+	}
+}
+
+func TestNoItemOvertakesAParkedOneOfAnEarlierRoute(t *testing.T) {
+	s := newShardedCarts(t, 1)
+	s.Lose(1, true)
+	if got, _ := s.sendNaming(&messages.SendRequest{Items: cartItems("a", 2)}); got != "UNAVAILABLE" {
+		t.Errorf("without shards, got %s", got)
+	}
+	s.Restore(1)
+	s.raise()
+	s.Lose(3, true)
+	_, parked := s.sendNaming(&messages.SendRequest{Items: cartItems("b", 3)})
+	s.Restore(3)
+	s.sendHome("shop.Cart.add")
+	items := append(cartItems("c", 3, 2), runItem("shop.echo", "other lane", "[]"))
+	if got, _ := s.sendNaming(&messages.SendRequest{Items: items, ParkedShards: parked}); got != "UNAVAILABLE skipped new" {
+		t.Errorf("got %s", got)
+	}
+	s.expect("Tasks/Send", `{"items": [{"run": {"socket": "shop.echo"}}], "parkedShards": ["3"]}`, 400, "invalid parked shard")
+}
+
+// keyAt returns an idempotency key that selects a partition when there are three shards.
+func keyAt(partition messages.GroupID) string {
+	for i := 0; ; i++ {
+		if key := fmt.Sprint("key ", i); shard.ForKey([]uint32{1, 2, 3}, messages.NewCallID(key, 1, 0)) == partition {
+			return key
+		}
+	}
+}
+
+func TestTasksWithoutAUsersKeyAvoidALostShard(t *testing.T) {
+	s := newShardedShop(t, 3)
+	s.Grant("shop", 1)
+	s.Lose(3, true)
+	for _, c := range []struct{ method, fields string }{
+		{"Tasks/Submit", `"socket": "shop.echo"`},
+		{"Tasks/Run", `"socket": "shop.echo", "data": "[1]"`},
+		{"Tasks/SubmitBatch", `"socket": "shop.echo", "data": ["[1]", "[2]"]`},
+		{"Tasks/Submit", `"workflow": "{\"run\": \"shop.echo\"}"`},
+	} {
+		for range 20 {
+			s.expect(c.method, "{"+c.fields+"}", 200)
+		}
+		s.expect(c.method, fmt.Sprintf(`{%s, "id": %q}`, c.fields, keyAt(3)), 503, `"code":"KEY_IN_LOST_SHARD"`)
+	}
+	s.Lose(1, true)
+	s.expect("Tasks/Submit", `{"socket": "shop.ledger"}`, 503, `"code":"SHARD_LOST"`)
+	s.Lose(2, true)
+	s.expect("Tasks/Submit", `{"socket": "shop.echo"}`, 503, `"code":"SHARD_LOST"`)
+}
+
+func TestAnotherKeyIsNotSuggestedForAnActor(t *testing.T) {
+	s := newShardedCarts(t, 3)
+	s.Lose(3, true)
+	s.expect("Tasks/Submit", fmt.Sprintf(`{"socket": "shop.Cart.add", "data": %q}`, fmt.Sprintf("[%q]", actorAt(3))), 503, `"code":"SHARD_LOST"`)
+}
+
+func TestOnlyLateChildrenOfTasksLeaveTheirParentsShard(t *testing.T) {
+	s := newShardedCarts(t, 3)
+	shardsOf := func(socket string, args *messages.Arguments, first uint32) (shards []uint32) {
+		var requests []*messages.Request
+		for n := range uint32(shard.LocalRequests) {
+			requests = append(requests, &messages.Request{Number: first + n, Target: socket, Arguments: args})
+		}
+		if err := s.API.Resolve(t.Context(), messages.NewCallID("parent", 2, 0), s.objectID(messages.Kind_KIND_PROCESSOR, "shop"), s.Commit, requests); err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range requests {
+			shards = append(shards, r.Partition)
+		}
+		return slices.Compact(slices.Sorted(slices.Values(shards)))
+	}
+	const late = shard.LocalRequests + 1
+	if got := shardsOf("shop.echo", new(messages.Arguments), 1); !slices.Equal(got, []uint32{2}) {
+		t.Errorf("the early children are in %v", got)
+	}
+	if got := shardsOf("shop.echo", new(messages.Arguments), late); !slices.Contains(got, 2) || !slices.Contains(got, 3) {
+		t.Errorf("the late children are in %v", got)
+	}
+	if got := shardsOf("shop.Cart.add", messages.Only([]byte(`"ann"`)), late); !slices.Equal(got, []uint32{2}) {
+		t.Errorf("the late methods leave through %v, so they can overtake each other", got)
+	}
+	s.Lose(3, true)
+	if got := shardsOf("shop.echo", new(messages.Arguments), late); slices.Contains(got, 3) || slices.Contains(got, 0) {
+		t.Errorf("without partition 3, the late children are in %v", got)
+	}
+}
+
+func TestAnAnswerByTagsReachesTheShardsAfterALostHome(t *testing.T) {
+	s := newShardedShop(t, 3)
+	s.Grant("shop", 1)
+	id := s.expect("Tasks/Submit", fmt.Sprintf(`{"socket": "shop.fulfil", "id": %q}`, keyAt(3)), 200)["id"].(string)
+	s.Workers.Wait()
+	s.Lose(1, true)
+	s.expect("Workflows/AnswerSocket", `{"socket": "shop.fulfil", "all": true, "event": "approved", "data": "1"}`, 503)
+	s.Workers.Wait()
+	s.expect("Tasks/GetCall", fmt.Sprintf(`{"id": %q}`, id), 200, `"state":"finished"`)
+}
+
+func TestASocketCanBeReadWithoutAnyReplicaOfAShard(t *testing.T) {
+	s := newShardedShop(t, 3)
+	s.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) {
+		if q.Group == 1 {
+			return nil, messages.Errorf(messages.Unavailable, "query", "partition 1", "no replica responds")
+		}
+		return view, nil
+	}
+	const request = `{"kind": "KIND_SOCKET", "name": "shop.echo"}`
+	s.expect("Objects/Get", request, 503)
+	s.Lose(1, true)
+	s.expect("Objects/Get", request, 200)
+}
