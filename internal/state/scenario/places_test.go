@@ -234,3 +234,24 @@ func (a *author) useLimit() {
 		a.do("submit " + a.target("charge", "resize", "fulfil", "Cart.pay", "Cart.pay") + " as=" + a.newName())
 	}
 }
+
+func TestATrialInALostShardBlocksItsFunctionOnlyBriefly(t *testing.T) {
+	s := newLimited(t, 6, "cost_rate=100/s")
+	s.expect("b: in p2, queued", "delay p1 p3", "submit Cart.pay as=a args=ann", "submit Cart.pay as=b args=ben")
+	s.expect("b: running", "advance 4s") // a has not confirmed its grant
+	s.expect("c: in p1, queued", "delay p2 p1", "submit Cart.pay as=c args=joe")
+	s.expect("one call at a time", "advance 50s", "why c text")
+	s.expect("c: running", "advance 10s") // b has
+}
+
+func TestAPausedCallInALimitKeepsNoSlotsFromOtherShards(t *testing.T) {
+	for socket, args := range map[string]string{"Cart.pay": "ben", "charge": "1"} {
+		s := newLimited(t, 3, "concurrency=1")
+		s.expect("", "update socket "+socket+" calls_paused", "submit "+socket+" as=a args="+args, "submit resize as=(i, j, k, order)", "advance 1s")
+		s.expect("", "finish i", "advance 1s")
+		if n := len(s.callsIn(messages.CallState_RUNNING)); n != 3 {
+			t.Errorf("while %s is paused, %d calls run, want 3", socket, n)
+		}
+		s.expect("a: running", "update socket "+socket+" calls_paused=false", "finish j", "finish k")
+	}
+}

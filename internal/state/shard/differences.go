@@ -52,7 +52,8 @@ var Differences = []Difference{
 		Text: "Outside home, lists show only the limit's name, and `flowcli explain call` has the cause. " +
 			"A call can start a quarter of a second after it got its place, also if a pause has begun since."},
 	{Name: "lost places", Subject: "Shared limits while a shard has no quorum", Test: "TestALostShardKeepsItsPlacesUntilARecovery",
-		Text: "The shard keeps the places that it has. If it is home, no call with a shared limit starts."},
+		Text: "The shard keeps the places that it has. If it is home, no call with a shared limit starts. " +
+			"Even with a quorum, the first call of a function whose cost is unknown delays the next for at most a minute, unless it runs at home."},
 	{Name: "sources", Subject: "[Sources](../guides/sources.md)", Test: "TestAnyShardCanBlockASource",
 		Text: "A source pauses when any shard has too many waiting calls, so three shards can hold three times as many."},
 	{Name: "deadlocks", Subject: "Calls in different shards that wait for each other",

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/limits"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/limit"
+	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/messages"
 )
@@ -90,6 +91,19 @@ func (r *router) serveAway(l *limit.Limit) (served bool) {
 	return served
 }
 
+// HasRunnable reports whether a call of this shard lacks only a slot. A limit can be ready without one, as when
+// the sockets of its calls are paused.
+func HasRunnable(ctx *apply.Context, p *processor.Processor) bool {
+	r := router{ctx: ctx, p: p}
+	needsSlot := func(name string) bool {
+		l := limits.Must(ctx, p.ID, name)
+		return slices.ContainsFunc(l.Queues, func(q *limit.Queue) bool {
+			return q.Shard == 0 && q.Offers.Len > 0 && (!l.IsAway() || l.NeedsSlot(q)) && r.mayTakePlace(l, q)
+		})
+	}
+	return p.Leases() && (p.Turns.Any() || len(p.VersionQueues) > 0 || slices.ContainsFunc(p.Limits.Ready, needsSlot))
+}
+
 // firstStandIn returns the stand-in in the first offer of another shard's queue.
 func firstStandIn(ctx *apply.Context, l *limit.Limit, q *limit.Queue) *messages.StandIn {
 	return l.StandIn(ctx.Tx, q.Shard, firstCall(ctx, l, q))
@@ -143,12 +157,7 @@ func grantPlace(ctx *apply.Context, l *limit.Limit, q *limit.Queue) {
 // HasPlace reports whether a call has a place in a limit. Only home knows the calls of other shards.
 func HasPlace(ctx *apply.Context, l *limit.Limit, id messages.CallID) bool {
 	if id.Partition() != ctx.Group {
-		for s := range l.PlacedStandIns(ctx.Tx) {
-			if messages.CallIDFrom(s.Call) == id {
-				return true
-			}
-		}
-		return false
+		return l.HasGranted(ctx.Tx, id)
 	}
 	place, ok := call.Find(ctx.Tx, id)
 	if !ok {

@@ -36,6 +36,9 @@ func (c *check) standInsAtHome(l *limit.Limit, all []*messages.StandIn, r *limit
 		q := l.QueueOf(limit.Route{Socket: s.SocketNumber, Shard: limit.ShardOf(s), Remote: s.Queue})
 		switch {
 		case s.Grant != nil:
+			r.stored++
+			c.that(l.HasGranted(c.view, messages.CallIDFrom(s.Call)), "shared limit %v has not indexed the place of call %s", l.ID, messages.CallIDFrom(s.Call))
+			c.that(!s.Grant.Charge.GetTrial() || l.TrialUntil != 0, "the trial of call %s never times out", messages.CallIDFrom(s.Call))
 			if r.running[limitLane{l.ID, s.Key, 0}]++; !s.Started {
 				unconfirmed[limit.ShardOf(s)]++
 			}

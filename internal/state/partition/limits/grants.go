@@ -17,6 +17,10 @@ import (
 // that time.
 const silenceCheck = 2 * time.Second
 
+// maxTrial is how long a trial in another shard keeps the other attempts of its function waiting. Home would not
+// notice if that shard were lost after the start.
+const maxTrial = time.Minute
+
 // Expect returns a limit that another shard already uses. If home has not received it yet, its calls wait for that.
 func Expect(ctx *apply.Context, id limit.ID) *limit.Limit {
 	l := ctx.Limit(id.Processor, id.Name)
@@ -81,6 +85,9 @@ func Grant(ctx *apply.Context, l *limit.Limit, s *messages.StandIn, charge func(
 		Rate: total.Rate, CostRate: total.CostRate, KeyRate: own.Rate, KeyCostRate: own.CostRate}
 	l.Remove(ctx.Tx, key, l.QueueOf(routeOf(s)).Number, entryOf(s), s.Calls)
 	l.SetGrant(ctx.Tx, s, grant)
+	if grant.Charge.GetTrial() && l.TrialUntil == 0 {
+		l.TrialUntil = ctx.Now + maxTrial.Microseconds()
+	}
 	if l.Peer(shard) == nil {
 		l.Peers = append(l.Peers, limit.Peer{Shard: shard, CheckAt: ctx.Now + silenceCheck.Microseconds()})
 		slices.SortFunc(l.Peers, func(a, b limit.Peer) int { return cmp.Compare(a.Shard, b.Shard) })
@@ -182,6 +189,24 @@ func reviewPeers(ctx *apply.Context, l *limit.Limit) {
 		default:
 			p.CheckAt = 0
 			markLate(ctx, l, p)
+			reviewTrials(ctx, l)
+		}
+	}
+}
+
+// reviewTrials ends the trials that have taken too long, or whose shards are silent. Their attempts keep their places.
+func reviewTrials(ctx *apply.Context, l *limit.Limit) {
+	l.TrialUntil = 0
+	for _, s := range slices.Collect(l.PlacedStandIns(ctx.Tx)) {
+		until, p := s.Grant.At+maxTrial.Microseconds(), l.Peer(limit.ShardOf(s))
+		switch {
+		case !s.Grant.Charge.GetTrial():
+		case until <= ctx.Now || p != nil && p.CheckAt == 0:
+			EndTrial(ctx, s.SocketNumber, s.Grant.Charge)
+			s.Grant.Charge.Trial = false
+			l.SaveStandIn(ctx.Tx, s)
+		case l.TrialUntil == 0 || until < l.TrialUntil:
+			l.TrialUntil = until
 		}
 	}
 }

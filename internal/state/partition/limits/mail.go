@@ -86,6 +86,7 @@ func NextReview(l *limit.Limit) (at int64) {
 		}
 	}
 	consider(l.AskedUntil)
+	consider(l.TrialUntil)
 	if len(l.Held) > 0 {
 		consider(l.Held[0].Until)
 	}
@@ -130,6 +131,9 @@ func Review(ctx *apply.Context, t timer.Timer) {
 	}
 	reviewWants(ctx, l)
 	reviewPeers(ctx, l)
+	if l.TrialUntil != 0 && l.TrialUntil <= ctx.Now {
+		reviewTrials(ctx, l)
+	}
 	Settle(ctx, l, nil)
 	ctx.MarkReady(ctx.Processor(l.Processor))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -66,7 +67,7 @@ func StartLending(ctx *apply.Context, p *processor.Processor, before []uint32) {
 // Balance asks for, returns and lends slots. It follows the dispatch of each command that concerns a processor.
 func Balance(ctx *apply.Context, p *processor.Processor) {
 	l, lenders := &p.Loans, p.Config.GetLenders()
-	if len(lenders) < 2 || !slices.Contains(lenders, uint32(ctx.Group)) || l.IsEmpty() && !p.HasRunnable() {
+	if len(lenders) < 2 || !slices.Contains(lenders, uint32(ctx.Group)) || l.IsEmpty() && !calls.HasRunnable(ctx, p) {
 		return
 	}
 	b := balance{ctx: ctx, p: p}
@@ -99,7 +100,7 @@ type balance struct {
 // hasDemand reports whether a shard could use more slots, or has lent more than its share since that fell.
 func hasDemand(ctx *apply.Context, p *processor.Processor) bool {
 	lent, _, _ := p.Loans.Totals()
-	return p.HasRunnable() && !ctx.Partition.DiskHold || lent.Within(p.Share()) != lent
+	return calls.HasRunnable(ctx, p) && !ctx.Partition.DiskHold || lent.Within(p.Share()) != lent
 }
 
 // findNeed starts to want slots if the shard has a demand that its limits do not allow.

@@ -219,7 +219,7 @@ func appendUints(b []byte, numbers ...uint64) []byte {
 
 // Count returns the number of store keys of all limits.
 func Count(view kv.View) (n uint64) {
-	for _, prefix := range [...]string{limits, keys, offers, calls, waitingStandIns, placedStandIns} {
+	for _, prefix := range [...]string{limits, keys, offers, calls, waitingStandIns, placedStandIns, placedCalls} {
 		for range view.Scan([]byte(prefix), kv.PrefixEnd([]byte(prefix))) {
 			n++
 		}

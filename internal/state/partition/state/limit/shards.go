@@ -18,8 +18,9 @@ type Sharing struct {
 	ReviewAt int64  // when the earliest of its timers fires
 
 	// At home.
-	Peers     []Peer // sorted by shard
-	KeptUntil int64  // the last place waits that long for a slot at home
+	Peers      []Peer // sorted by shard
+	KeptUntil  int64  // the last place waits that long for a slot at home
+	TrialUntil int64  // the oldest trial in another shard stops blocking its function then
 
 	// In another shard.
 	Held       []Held // in order of arrival
@@ -117,7 +118,7 @@ func (l *Limit) hasSharing() bool {
 }
 
 func (l *Limit) appendSharing(b []byte) []byte {
-	b = appendUints(codec.Flag(b, l.Expected), uint64(l.Home), l.StandIns, uint64(l.ReviewAt), uint64(l.KeptUntil), uint64(l.AskedUntil))
+	b = appendUints(codec.Flag(b, l.Expected), uint64(l.Home), l.StandIns, uint64(l.ReviewAt), uint64(l.KeptUntil), uint64(l.AskedUntil), uint64(l.TrialUntil))
 	for _, q := range l.Queues {
 		b = codec.Flag(appendUints(b, uint64(q.Shard), q.Remote), q.Parked)
 	}
@@ -134,7 +135,7 @@ func (l *Limit) appendSharing(b []byte) []byte {
 
 func (l *Limit) readSharing(r *codec.Reader) {
 	l.Expected, l.Home = r.Flag(), messages.GroupID(r.Uint())
-	l.Sharing = Sharing{StandIns: r.Uint(), ReviewAt: int64(r.Uint()), KeptUntil: int64(r.Uint()), AskedUntil: int64(r.Uint())}
+	l.Sharing = Sharing{StandIns: r.Uint(), ReviewAt: int64(r.Uint()), KeptUntil: int64(r.Uint()), AskedUntil: int64(r.Uint()), TrialUntil: int64(r.Uint())}
 	for _, q := range l.Queues {
 		q.Shard, q.Remote, q.Parked = messages.GroupID(r.Uint()), r.Uint(), r.Flag()
 	}

@@ -15,9 +15,11 @@ import (
 //
 //	U/s/ limit(4) shard(4) seq(8)   the stand-in of a call that waits for a place
 //	U/p/ limit(4) shard(4) seq(8)   that of a call with a place
+//	U/i/ limit(4) call(16)          only at home: the call has a place
 const (
 	waitingStandIns = "U/s/"
 	placedStandIns  = "U/p/"
+	placedCalls     = "U/i/"
 )
 
 // ShardOf returns the partition of a stand-in's call.
@@ -51,6 +53,7 @@ func (l *Limit) StandIn(view kv.View, shard messages.GroupID, seq uint64) *messa
 // AddStandIn stores a new stand-in.
 func (l *Limit) AddStandIn(tx kv.Tx, s *messages.StandIn) {
 	l.StandIns++
+	l.index(tx, s)
 	l.SaveStandIn(tx, s)
 }
 
@@ -65,15 +68,38 @@ func (l *Limit) SaveStandIn(tx kv.Tx, s *messages.StandIn) {
 
 // SetGrant changes the grant of a stand-in, which may be nil, and writes the stand-in.
 func (l *Limit) SetGrant(tx kv.Tx, s *messages.StandIn, grant *messages.PlaceGrant) {
-	tx.Delete(l.keyOfStandIn(s))
+	l.erase(tx, s)
 	s.Grant = grant
+	l.index(tx, s)
 	l.SaveStandIn(tx, s)
 }
 
 // DeleteStandIn reverses AddStandIn.
 func (l *Limit) DeleteStandIn(tx kv.Tx, s *messages.StandIn) {
 	l.StandIns--
-	tx.Delete(l.keyOfStandIn(s))
+	l.erase(tx, s)
+}
+
+func (l *Limit) placedCallKey(call []byte) []byte {
+	return append(binary.BigEndian.AppendUint32([]byte(placedCalls), l.Number), call...)
+}
+
+func (l *Limit) index(tx kv.Tx, s *messages.StandIn) {
+	if s.Grant != nil && !l.IsAway() {
+		tx.Set(l.placedCallKey(s.Call), []byte{})
+	}
+}
+
+func (l *Limit) erase(tx kv.Tx, s *messages.StandIn) {
+	if tx.Delete(l.keyOfStandIn(s)); s.Grant != nil && !l.IsAway() {
+		tx.Delete(l.placedCallKey(s.Call))
+	}
+}
+
+// HasGranted reports whether home has given a place to a call of another shard.
+func (l *Limit) HasGranted(view kv.View, id messages.CallID) bool {
+	_, ok := view.Get(l.placedCallKey(id.Bytes()))
+	return ok
 }
 
 // PlacedStandIns returns the stand-ins that have a grant.

@@ -90,11 +90,6 @@ func (p *Processor) Share() Amount {
 	return Amount{int(max(p.Config.GetConcurrency(), 0)), int(max(p.Config.GetCallLimit(), 0))}
 }
 
-// HasRunnable reports whether a call lacks only a slot.
-func (p *Processor) HasRunnable() bool {
-	return p.Leases() && (p.Turns.Any() || len(p.Limits.Ready) > 0 || len(p.VersionQueues) > 0)
-}
-
 // Used returns how much of each limit the slots' calls use.
 func (c *Credits) Used() Amount {
 	holding, wide := 0, 0
