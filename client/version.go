@@ -77,7 +77,7 @@ func hasIgnorableField(request any) bool {
 	case *messages.SubmitBatchRequest:
 		return m.GetPolicy() != nil || len(m.GetNamed())+len(m.GetRunTags())+len(m.GetProtectedTags()) > 0
 	case *messages.PublishRequest:
-		return len(m.GetRunTags())+len(m.GetProtectedTags()) > 0
+		return len(m.GetRunTags())+len(m.GetProtectedTags()) > 0 || m.GetTopic() || m.GetOptional() || m.GetTracking() != ""
 	case *messages.SendRequest:
 		return slices.ContainsFunc(m.GetItems(), func(item *messages.SendItem) bool {
 			return hasIgnorableField(item.GetRun()) || hasIgnorableField(item.GetBatch())

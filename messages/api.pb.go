@@ -8296,11 +8296,12 @@ type PublishRequest struct {
 	Queue string `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	// Dot-separated words. Can be empty for a fanout queue, or for a direct queue with one socket.
 	RoutingKey string `protobuf:"bytes,2,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
-	// The arguments as JSON, unpacked like RunRequest.data.
+	// The arguments as JSON, unpacked like RunRequest.data. For a `pubsub` queue, it is the message,
+	// which is not unpacked.
 	Data *string `protobuf:"bytes,3,opt,name=data,proto3,oneof" json:"data,omitempty"`
 	// The idempotency key. If empty, the server generates one.
 	Id string `protobuf:"bytes,4,opt,name=id,proto3" json:"id,omitempty"`
-	// Calls with a higher priority run first.
+	// Calls with a higher priority run first. A `pubsub` queue has no priorities.
 	Priority int32 `protobuf:"varint,5,opt,name=priority,proto3" json:"priority,omitempty"`
 	// The user to record as the owner. Defaults to the caller.
 	Owner string `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
@@ -8312,6 +8313,16 @@ type PublishRequest struct {
 	RunTags []string `protobuf:"bytes,720,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
 	// The run tags that bulk cancellation ignores. The SDKs copy them from the sending call.
 	ProtectedTags []string `protobuf:"bytes,721,rep,name=protected_tags,json=protectedTags,proto3" json:"protected_tags,omitempty"`
+	// The tracking ID of the run that the message belongs to. If empty, the message starts its own run.
+	Tracking string `protobuf:"bytes,9,opt,name=tracking,proto3" json:"tracking,omitempty"`
+	// If true, `queue` must be a topic that code has declared. The response then does not wait until
+	// the subscribers' partitions have their calls.
+	Topic bool `protobuf:"varint,10,opt,name=topic,proto3" json:"topic,omitempty"`
+	// For such a topic, whether to drop a message that matches no subscriber. Otherwise it becomes a
+	// dead letter.
+	Optional bool `protobuf:"varint,11,opt,name=optional,proto3" json:"optional,omitempty"`
+	// The W3C trace context. It overrides the header `traceparent`.
+	Traceparent   string `protobuf:"bytes,12,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8416,14 +8427,44 @@ func (x *PublishRequest) GetProtectedTags() []string {
 	return nil
 }
 
+func (x *PublishRequest) GetTracking() string {
+	if x != nil {
+		return x.Tracking
+	}
+	return ""
+}
+
+func (x *PublishRequest) GetTopic() bool {
+	if x != nil {
+		return x.Topic
+	}
+	return false
+}
+
+func (x *PublishRequest) GetOptional() bool {
+	if x != nil {
+		return x.Optional
+	}
+	return false
+}
+
+func (x *PublishRequest) GetTraceparent() string {
+	if x != nil {
+		return x.Traceparent
+	}
+	return ""
+}
+
 type PublishResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The ID of the published message, which is also the tracking ID of its calls.
+	// The ID of the published message. Without `tracking`, it is also the tracking ID of its calls.
 	Id    string           `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Calls []*PublishedCall `protobuf:"bytes,2,rep,name=calls,proto3" json:"calls,omitempty"`
 	// Whether the idempotency key had already been used.
-	Duplicate     bool      `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
-	Position      *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	Duplicate bool      `protobuf:"varint,3,opt,name=duplicate,proto3" json:"duplicate,omitempty"`
+	Position  *Position `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	// Whether the message matched no subscriber of a topic, and has become a dead letter.
+	DeadLetter    bool `protobuf:"varint,5,opt,name=dead_letter,json=deadLetter,proto3" json:"dead_letter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8484,6 +8525,13 @@ func (x *PublishResponse) GetPosition() *Position {
 		return x.Position
 	}
 	return nil
+}
+
+func (x *PublishResponse) GetDeadLetter() bool {
+	if x != nil {
+		return x.DeadLetter
+	}
+	return false
 }
 
 // The call that a published message created for one socket.
@@ -14723,8 +14771,10 @@ type FlowSocket struct {
 	TakesAny bool `protobuf:"varint,17,opt,name=takes_any,json=takesAny,proto3" json:"takes_any,omitempty"`
 	// The maximum size of the mailbox in bytes. If 0, there is no limit.
 	MaxLengthBytes int64 `protobuf:"varint,18,opt,name=max_length_bytes,json=maxLengthBytes,proto3" json:"max_length_bytes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The topics that the socket subscribes to.
+	Subscriptions []*Subscription `protobuf:"bytes,35,rep,name=subscriptions,proto3" json:"subscriptions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FlowSocket) Reset() {
@@ -14881,6 +14931,13 @@ func (x *FlowSocket) GetMaxLengthBytes() int64 {
 		return x.MaxLengthBytes
 	}
 	return 0
+}
+
+func (x *FlowSocket) GetSubscriptions() []*Subscription {
+	if x != nil {
+		return x.Subscriptions
+	}
+	return nil
 }
 
 type SocketFigures struct {
@@ -24135,7 +24192,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"WaitResult\x12\x12\n" +
 	"\x04item\x18\x01 \x01(\rR\x04item\x12'\n" +
 	"\x05calls\x18\x02 \x03(\v2\x11.flow.v1.CallInfoR\x05calls\x12(\n" +
-	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xa6\x02\n" +
+	"\x05error\x18\x03 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\"\xae\x03\n" +
 	"\x0ePublishRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1f\n" +
 	"\vrouting_key\x18\x02 \x01(\tR\n" +
@@ -24147,13 +24204,20 @@ const file_messages_api_proto_rawDesc = "" +
 	"\twait_full\x18\a \x01(\bR\bwaitFull\x12\x18\n" +
 	"\atimeout\x18\b \x01(\x03R\atimeout\x12\x1a\n" +
 	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTags\x12&\n" +
-	"\x0eprotected_tags\x18\xd1\x05 \x03(\tR\rprotectedTagsB\a\n" +
-	"\x05_data\"\x9c\x01\n" +
+	"\x0eprotected_tags\x18\xd1\x05 \x03(\tR\rprotectedTags\x12 \n" +
+	"\btracking\x18\t \x01(\tB\x04\xa8\xb5\x18\x10R\btracking\x12\x1a\n" +
+	"\x05topic\x18\n" +
+	" \x01(\bB\x04\xa8\xb5\x18\x10R\x05topic\x12 \n" +
+	"\boptional\x18\v \x01(\bB\x04\xa8\xb5\x18\x10R\boptional\x12&\n" +
+	"\vtraceparent\x18\f \x01(\tB\x04\xa8\xb5\x18\x10R\vtraceparentB\a\n" +
+	"\x05_data\"\xbd\x01\n" +
 	"\x0fPublishResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12,\n" +
 	"\x05calls\x18\x02 \x03(\v2\x16.flow.v1.PublishedCallR\x05calls\x12\x1c\n" +
 	"\tduplicate\x18\x03 \x01(\bR\tduplicate\x12-\n" +
-	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\"7\n" +
+	"\bposition\x18\x04 \x01(\v2\x11.flow.v1.PositionR\bposition\x12\x1f\n" +
+	"\vdead_letter\x18\x05 \x01(\bR\n" +
+	"deadLetter\"7\n" +
 	"\rPublishedCall\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\"\x8d\x01\n" +
@@ -24696,7 +24760,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x10TopologyResponse\x12-\n" +
 	"\asockets\x18\x01 \x03(\v2\x13.flow.v1.FlowSocketR\asockets\x12'\n" +
 	"\x05plugs\x18\x02 \x03(\v2\x11.flow.v1.FlowPlugR\x05plugs\x12\x14\n" +
-	"\x05total\x18\x03 \x01(\x03R\x05total\"\xc5\x04\n" +
+	"\x05total\x18\x03 \x01(\x03R\x05total\"\x82\x05\n" +
 	"\n" +
 	"FlowSocket\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
@@ -24719,7 +24783,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"queue_type\x18\x0f \x01(\tR\tqueueType\x12\x18\n" +
 	"\abinding\x18\x10 \x01(\tR\abinding\x12\x1b\n" +
 	"\ttakes_any\x18\x11 \x01(\bR\btakesAny\x12(\n" +
-	"\x10max_length_bytes\x18\x12 \x01(\x03R\x0emaxLengthBytesB\a\n" +
+	"\x10max_length_bytes\x18\x12 \x01(\x03R\x0emaxLengthBytes\x12;\n" +
+	"\rsubscriptions\x18# \x03(\v2\x15.flow.v1.SubscriptionR\rsubscriptionsB\a\n" +
 	"\x05_rate\"\xcb\x01\n" +
 	"\rSocketFigures\x12\x16\n" +
 	"\x06queued\x18\x01 \x01(\x03R\x06queued\x12\x18\n" +
@@ -25866,17 +25931,18 @@ var file_messages_api_proto_goTypes = []any{
 	(*Processor)(nil),                   // 320: flow.v1.Processor
 	(*Function)(nil),                    // 321: flow.v1.Function
 	(*Point)(nil),                       // 322: flow.v1.Point
-	(*BackupStatus)(nil),                // 323: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 324: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 325: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 326: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 327: flow.v1.ImportResult
-	(*Audited)(nil),                     // 328: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 329: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 330: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 331: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 332: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 333: flow.v1.MapPage
+	(*Subscription)(nil),                // 323: flow.v1.Subscription
+	(*BackupStatus)(nil),                // 324: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 325: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 326: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 327: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 328: flow.v1.ImportResult
+	(*Audited)(nil),                     // 329: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 330: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 331: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 332: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 333: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 334: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
 	286, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
@@ -26027,334 +26093,335 @@ var file_messages_api_proto_depIdxs = []int32{
 	179, // 145: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
 	105, // 146: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
 	322, // 147: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	317, // 148: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	176, // 149: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	323, // 150: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	324, // 151: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	174, // 152: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	175, // 153: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	173, // 154: flow.v1.NetworkInfo.server_problems:type_name -> flow.v1.ServerProblem
-	172, // 155: flow.v1.NetworkInfo.outdated_programs:type_name -> flow.v1.LocalProgram
-	177, // 156: flow.v1.GroupInfo.load:type_name -> flow.v1.GroupLoad
-	325, // 157: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	45,  // 158: flow.v1.Explanation.limit_usage:type_name -> flow.v1.LimitUsage
-	122, // 159: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	184, // 160: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	185, // 161: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	188, // 162: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	188, // 163: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	122, // 164: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	185, // 165: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	86,  // 166: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	57,  // 167: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	193, // 168: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	194, // 169: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	122, // 170: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	184, // 171: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	78,  // 172: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	196, // 173: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	71,  // 174: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	326, // 175: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	327, // 176: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	218, // 177: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	219, // 178: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	219, // 179: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	318, // 180: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	328, // 181: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	235, // 182: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	317, // 183: flow.v1.ListShardsRequest.object:type_name -> flow.v1.Object
-	232, // 184: flow.v1.ListShardsResponse.shards:type_name -> flow.v1.ShardInfo
-	234, // 185: flow.v1.ListShardsResponse.sockets:type_name -> flow.v1.SocketShards
-	233, // 186: flow.v1.ListShardsResponse.classes:type_name -> flow.v1.ClassShards
-	233, // 187: flow.v1.ListShardsResponse.keyed_sockets:type_name -> flow.v1.ClassShards
-	177, // 188: flow.v1.ShardInfo.load:type_name -> flow.v1.GroupLoad
-	236, // 189: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	297, // 190: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	237, // 191: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	242, // 192: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	256, // 193: flow.v1.History.rates:type_name -> flow.v1.Rates
-	245, // 194: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	86,  // 195: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	318, // 196: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	245, // 197: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	298, // 198: flow.v1.ComposeRequest.uploads:type_name -> flow.v1.ComposeRequest.UploadsEntry
-	248, // 199: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	86,  // 200: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	318, // 201: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	249, // 202: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	254, // 203: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	255, // 204: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	299, // 205: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	259, // 206: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	262, // 207: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	329, // 208: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	266, // 209: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	330, // 210: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	331, // 211: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	332, // 212: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	280, // 213: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	282, // 214: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	322, // 215: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	285, // 216: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	285, // 217: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	285, // 218: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	87,  // 219: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	87,  // 220: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	89,  // 221: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	91,  // 222: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	95,  // 223: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	99,  // 224: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	102, // 225: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	106, // 226: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	107, // 227: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	109, // 228: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	136, // 229: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	139, // 230: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	142, // 231: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	110, // 232: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	111, // 233: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	114, // 234: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	115, // 235: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
-	123, // 236: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	257, // 237: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	126, // 238: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	127, // 239: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	128, // 240: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	131, // 241: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	134, // 242: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	116, // 243: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	117, // 244: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	178, // 245: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	180, // 246: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	182, // 247: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	186, // 248: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 249: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 250: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	144, // 251: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	145, // 252: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	146, // 253: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	147, // 254: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	150, // 255: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	147, // 256: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	153, // 257: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	154, // 258: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	157, // 259: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	159, // 260: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	160, // 261: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	161, // 262: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	162, // 263: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	165, // 264: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	170, // 265: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	228, // 266: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	230, // 267: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
-	238, // 268: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	240, // 269: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	260, // 270: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	263, // 271: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	264, // 272: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	277, // 273: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	267, // 274: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	271, // 275: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	273, // 276: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	275, // 277: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	269, // 278: flow.v1.Objects.PrepareUpload:input_type -> flow.v1.PrepareUploadRequest
-	279, // 279: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	283, // 280: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	189, // 281: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	198, // 282: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	191, // 283: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	195, // 284: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	199, // 285: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	200, // 286: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	201, // 287: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	202, // 288: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	203, // 289: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	205, // 290: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	207, // 291: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	209, // 292: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	211, // 293: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	212, // 294: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	214, // 295: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	224, // 296: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	226, // 297: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	220, // 298: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	222, // 299: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	216, // 300: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 301: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 302: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 303: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 304: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 305: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 306: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	22,  // 307: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
-	12,  // 308: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 309: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	87,  // 310: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 311: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 312: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 313: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	50,  // 314: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	53,  // 315: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	41,  // 316: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
-	47,  // 317: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
-	48,  // 318: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
-	54,  // 319: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	58,  // 320: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	59,  // 321: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	61,  // 322: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	87,  // 323: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
-	62,  // 324: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	63,  // 325: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	66,  // 326: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	67,  // 327: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
-	69,  // 328: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	72,  // 329: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	73,  // 330: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	74,  // 331: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	76,  // 332: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	79,  // 333: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	81,  // 334: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	84,  // 335: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	30,  // 336: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	30,  // 337: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	36,  // 338: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	25,  // 339: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	250, // 340: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	252, // 341: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	243, // 342: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	246, // 343: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	246, // 344: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	122, // 345: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	88,  // 346: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	90,  // 347: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	93,  // 348: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	97,  // 349: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	100, // 350: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	103, // 351: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	122, // 352: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	108, // 353: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	122, // 354: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	138, // 355: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	141, // 356: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	143, // 357: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	122, // 358: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	112, // 359: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	120, // 360: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	122, // 361: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
-	124, // 362: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	258, // 363: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	125, // 364: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	125, // 365: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	129, // 366: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	132, // 367: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	135, // 368: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	119, // 369: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	118, // 370: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	179, // 371: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	181, // 372: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	183, // 373: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	187, // 374: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 375: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 376: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	148, // 377: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	148, // 378: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	148, // 379: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	148, // 380: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	151, // 381: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	148, // 382: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	148, // 383: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	155, // 384: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	158, // 385: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	164, // 386: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 387: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 388: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	163, // 389: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	166, // 390: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	171, // 391: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	229, // 392: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	231, // 393: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
-	239, // 394: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	241, // 395: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	261, // 396: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	148, // 397: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	265, // 398: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	278, // 399: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	268, // 400: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	272, // 401: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	274, // 402: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	276, // 403: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	270, // 404: flow.v1.Objects.PrepareUpload:output_type -> flow.v1.PrepareUploadResponse
-	164, // 405: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	284, // 406: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	190, // 407: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	148, // 408: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	192, // 409: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	197, // 410: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	148, // 411: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	148, // 412: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	148, // 413: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	206, // 414: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	204, // 415: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	206, // 416: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	208, // 417: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	210, // 418: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	206, // 419: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	213, // 420: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	215, // 421: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	225, // 422: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	227, // 423: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	221, // 424: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	223, // 425: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	217, // 426: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	88,  // 427: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	122, // 428: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	122, // 429: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	122, // 430: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	88,  // 431: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 432: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	23,  // 433: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
-	13,  // 434: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 435: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 436: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 437: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 438: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 439: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	51,  // 440: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	52,  // 441: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	42,  // 442: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
-	45,  // 443: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
-	49,  // 444: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
-	55,  // 445: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	55,  // 446: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	60,  // 447: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	70,  // 448: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	122, // 449: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
-	333, // 450: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	64,  // 451: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	70,  // 452: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	68,  // 453: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
-	70,  // 454: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	78,  // 455: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	78,  // 456: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	75,  // 457: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	77,  // 458: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	80,  // 459: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	82,  // 460: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	85,  // 461: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	31,  // 462: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	31,  // 463: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	37,  // 464: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	26,  // 465: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	251, // 466: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	253, // 467: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	244, // 468: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	247, // 469: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	247, // 470: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	345, // [345:471] is the sub-list for method output_type
-	219, // [219:345] is the sub-list for method input_type
-	219, // [219:219] is the sub-list for extension type_name
-	219, // [219:219] is the sub-list for extension extendee
-	0,   // [0:219] is the sub-list for field type_name
+	323, // 148: flow.v1.FlowSocket.subscriptions:type_name -> flow.v1.Subscription
+	317, // 149: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	176, // 150: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	324, // 151: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	325, // 152: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	174, // 153: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	175, // 154: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	173, // 155: flow.v1.NetworkInfo.server_problems:type_name -> flow.v1.ServerProblem
+	172, // 156: flow.v1.NetworkInfo.outdated_programs:type_name -> flow.v1.LocalProgram
+	177, // 157: flow.v1.GroupInfo.load:type_name -> flow.v1.GroupLoad
+	326, // 158: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	45,  // 159: flow.v1.Explanation.limit_usage:type_name -> flow.v1.LimitUsage
+	122, // 160: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	184, // 161: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	185, // 162: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	188, // 163: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	188, // 164: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	122, // 165: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	185, // 166: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	86,  // 167: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	57,  // 168: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	193, // 169: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	194, // 170: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	122, // 171: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	184, // 172: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	78,  // 173: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	196, // 174: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	71,  // 175: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	327, // 176: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	328, // 177: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	218, // 178: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	219, // 179: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	219, // 180: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	318, // 181: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	329, // 182: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	235, // 183: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	317, // 184: flow.v1.ListShardsRequest.object:type_name -> flow.v1.Object
+	232, // 185: flow.v1.ListShardsResponse.shards:type_name -> flow.v1.ShardInfo
+	234, // 186: flow.v1.ListShardsResponse.sockets:type_name -> flow.v1.SocketShards
+	233, // 187: flow.v1.ListShardsResponse.classes:type_name -> flow.v1.ClassShards
+	233, // 188: flow.v1.ListShardsResponse.keyed_sockets:type_name -> flow.v1.ClassShards
+	177, // 189: flow.v1.ShardInfo.load:type_name -> flow.v1.GroupLoad
+	236, // 190: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	297, // 191: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	237, // 192: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	242, // 193: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	256, // 194: flow.v1.History.rates:type_name -> flow.v1.Rates
+	245, // 195: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	86,  // 196: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	318, // 197: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	245, // 198: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	298, // 199: flow.v1.ComposeRequest.uploads:type_name -> flow.v1.ComposeRequest.UploadsEntry
+	248, // 200: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	86,  // 201: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	318, // 202: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	249, // 203: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	254, // 204: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	255, // 205: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	299, // 206: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	259, // 207: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	262, // 208: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	330, // 209: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	266, // 210: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	331, // 211: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	332, // 212: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	333, // 213: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	280, // 214: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	282, // 215: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	322, // 216: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	285, // 217: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	285, // 218: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	285, // 219: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	87,  // 220: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	87,  // 221: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	89,  // 222: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	91,  // 223: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	95,  // 224: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	99,  // 225: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	102, // 226: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	106, // 227: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	107, // 228: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	109, // 229: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	136, // 230: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	139, // 231: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	142, // 232: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	110, // 233: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	111, // 234: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	114, // 235: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	115, // 236: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
+	123, // 237: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	257, // 238: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	126, // 239: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	127, // 240: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	128, // 241: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	131, // 242: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	134, // 243: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	116, // 244: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	117, // 245: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	178, // 246: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	180, // 247: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	182, // 248: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	186, // 249: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 250: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 251: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	144, // 252: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	145, // 253: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	146, // 254: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	147, // 255: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	150, // 256: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	147, // 257: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	153, // 258: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	154, // 259: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	157, // 260: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	159, // 261: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	160, // 262: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	161, // 263: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	162, // 264: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	165, // 265: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	170, // 266: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	228, // 267: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	230, // 268: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
+	238, // 269: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	240, // 270: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	260, // 271: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	263, // 272: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	264, // 273: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	277, // 274: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	267, // 275: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	271, // 276: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	273, // 277: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	275, // 278: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	269, // 279: flow.v1.Objects.PrepareUpload:input_type -> flow.v1.PrepareUploadRequest
+	279, // 280: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	283, // 281: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	189, // 282: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	198, // 283: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	191, // 284: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	195, // 285: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	199, // 286: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	200, // 287: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	201, // 288: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	202, // 289: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	203, // 290: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	205, // 291: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	207, // 292: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	209, // 293: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	211, // 294: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	212, // 295: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	214, // 296: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	224, // 297: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	226, // 298: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	220, // 299: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	222, // 300: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	216, // 301: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 302: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 303: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 304: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 305: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 306: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 307: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	22,  // 308: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
+	12,  // 309: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 310: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	87,  // 311: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 312: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 313: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 314: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	50,  // 315: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	53,  // 316: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	41,  // 317: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
+	47,  // 318: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
+	48,  // 319: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
+	54,  // 320: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	58,  // 321: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	59,  // 322: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	61,  // 323: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	87,  // 324: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
+	62,  // 325: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	63,  // 326: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	66,  // 327: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	67,  // 328: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
+	69,  // 329: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	72,  // 330: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	73,  // 331: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	74,  // 332: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	76,  // 333: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	79,  // 334: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	81,  // 335: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	84,  // 336: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	30,  // 337: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	30,  // 338: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	36,  // 339: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	25,  // 340: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	250, // 341: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	252, // 342: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	243, // 343: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	246, // 344: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	246, // 345: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	122, // 346: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	88,  // 347: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	90,  // 348: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	93,  // 349: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	97,  // 350: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	100, // 351: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	103, // 352: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	122, // 353: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	108, // 354: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	122, // 355: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	138, // 356: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	141, // 357: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	143, // 358: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	122, // 359: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	112, // 360: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	120, // 361: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	122, // 362: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
+	124, // 363: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	258, // 364: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	125, // 365: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	125, // 366: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	129, // 367: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	132, // 368: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	135, // 369: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	119, // 370: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	118, // 371: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	179, // 372: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	181, // 373: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	183, // 374: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	187, // 375: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 376: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 377: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	148, // 378: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	148, // 379: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	148, // 380: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	148, // 381: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	151, // 382: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	148, // 383: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	148, // 384: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	155, // 385: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	158, // 386: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	164, // 387: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	164, // 388: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	164, // 389: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	163, // 390: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	166, // 391: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	171, // 392: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	229, // 393: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	231, // 394: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
+	239, // 395: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	241, // 396: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	261, // 397: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	148, // 398: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	265, // 399: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	278, // 400: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	268, // 401: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	272, // 402: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	274, // 403: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	276, // 404: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	270, // 405: flow.v1.Objects.PrepareUpload:output_type -> flow.v1.PrepareUploadResponse
+	164, // 406: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	284, // 407: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	190, // 408: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	148, // 409: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	192, // 410: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	197, // 411: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	148, // 412: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	148, // 413: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	148, // 414: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	206, // 415: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	204, // 416: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	206, // 417: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	208, // 418: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	210, // 419: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	206, // 420: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	213, // 421: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	215, // 422: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	225, // 423: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	227, // 424: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	221, // 425: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	223, // 426: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	217, // 427: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	88,  // 428: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	122, // 429: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	122, // 430: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	122, // 431: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	88,  // 432: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 433: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	23,  // 434: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
+	13,  // 435: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 436: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 437: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 438: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 439: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 440: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	51,  // 441: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	52,  // 442: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	42,  // 443: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
+	45,  // 444: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
+	49,  // 445: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
+	55,  // 446: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	55,  // 447: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	60,  // 448: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	70,  // 449: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	122, // 450: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
+	334, // 451: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	64,  // 452: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	70,  // 453: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	68,  // 454: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
+	70,  // 455: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	78,  // 456: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	78,  // 457: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	75,  // 458: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	77,  // 459: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	80,  // 460: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	82,  // 461: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	85,  // 462: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	31,  // 463: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	31,  // 464: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	37,  // 465: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	26,  // 466: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	251, // 467: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	253, // 468: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	244, // 469: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	247, // 470: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	247, // 471: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	346, // [346:472] is the sub-list for method output_type
+	220, // [220:346] is the sub-list for method input_type
+	220, // [220:220] is the sub-list for extension type_name
+	220, // [220:220] is the sub-list for extension extendee
+	0,   // [0:220] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }

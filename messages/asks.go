@@ -31,5 +31,6 @@ func (k RequestKind) Answers() bool {
 
 // HasOutcome reports whether requests of this kind create a call, whose outcome a journal receives.
 func (k RequestKind) HasOutcome() bool {
-	return k != RequestKind_REQUEST_CANCEL && k != RequestKind_REQUEST_ANSWER && k != RequestKind_REQUEST_ANSWER_SOCKET
+	return k != RequestKind_REQUEST_CANCEL && k != RequestKind_REQUEST_ANSWER && k != RequestKind_REQUEST_ANSWER_SOCKET &&
+		k != RequestKind_REQUEST_PUBLISH
 }

@@ -77,11 +77,13 @@ func SplitMemberField(name string) (member int, field string) {
 	return member, field
 }
 
-// MemberValue returns the value of a call that passes it as one argument to a socket with batches. It
-// returns nil for any other call or socket.
+// MemberValue returns the value of a call that passes it as one argument to a subscriber, or to a socket with
+// batches. It returns nil for any other call or socket.
 func (r *KeyRules) MemberValue(args *Arguments) []byte {
 	switch positional, named := args.GetPositional(), args.GetNamed(); {
-	case r.GetBatch() == 0 || len(positional)+len(named) != 1:
+	case r.GetOfMessage() && len(positional) > 0: // its other parameters have defaults
+		return positional[0]
+	case r.GetBatch() == 0 && !r.GetOfMessage() || len(positional)+len(named) != 1:
 		return nil
 	case len(positional) == 1:
 		return positional[0]

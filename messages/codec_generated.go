@@ -580,6 +580,10 @@ func appendRequest(b []byte, m *Request) []byte {
 	if m.Estimate != 0 {
 		b = wire.Number(b, 931, m.Estimate)
 	}
+	if len(m.RoutingKey) > 0 {
+		b = wire.Element(b, 937, m.RoutingKey)
+	}
+	b = wire.Flag(b, 938, m.Optional)
 	return append(b, m.unknownFields...)
 }
 
@@ -592,7 +596,7 @@ func validRequest(m *Request) bool {
 		wire.Valid(m.Tags...) &&
 		(m.Policy == nil || validStepPolicy(m.Policy)) &&
 		wire.Valid(m.RunTags...) &&
-		wire.Valid(m.GetTarget(), m.GetLine(), m.GetSocket(), m.GetName(), m.GetEvent(), m.GetPath(), m.GetRefusal(), m.GetSharedLimit(), m.GetMatch())
+		wire.Valid(m.GetTarget(), m.GetLine(), m.GetSocket(), m.GetName(), m.GetEvent(), m.GetPath(), m.GetRefusal(), m.GetSharedLimit(), m.GetMatch(), m.GetRoutingKey())
 }
 
 func appendReminder(b []byte, m *Reminder) []byte {

@@ -471,6 +471,7 @@ const (
 	RequestKind_REQUEST_ANSWER        RequestKind = 4
 	RequestKind_REQUEST_ASK           RequestKind = 5
 	RequestKind_REQUEST_ANSWER_SOCKET RequestKind = 6
+	RequestKind_REQUEST_PUBLISH       RequestKind = 7 // from Level080 on; the target is a topic, and the only argument is the message
 )
 
 // Enum value maps for RequestKind.
@@ -483,6 +484,7 @@ var (
 		4: "REQUEST_ANSWER",
 		5: "REQUEST_ASK",
 		6: "REQUEST_ANSWER_SOCKET",
+		7: "REQUEST_PUBLISH",
 	}
 	RequestKind_value = map[string]int32{
 		"REQUEST_CALL":          0,
@@ -492,6 +494,7 @@ var (
 		"REQUEST_ANSWER":        4,
 		"REQUEST_ASK":           5,
 		"REQUEST_ANSWER_SOCKET": 6,
+		"REQUEST_PUBLISH":       7,
 	}
 )
 
@@ -765,6 +768,8 @@ const (
 	// Like SHARD_LOST, but the idempotency key has selected the shard, and another key can select one
 	// that works. Use a new key only if no earlier attempt may have been stored.
 	ErrorCode_KEY_IN_LOST_SHARD ErrorCode = 44
+	// No subscriber of the topic matches the message.
+	ErrorCode_NO_SUBSCRIBER ErrorCode = 47
 )
 
 // Enum value maps for ErrorCode.
@@ -784,6 +789,7 @@ var (
 		30: "UNREADABLE_PATH",
 		43: "SHARD_LOST",
 		44: "KEY_IN_LOST_SHARD",
+		47: "NO_SUBSCRIBER",
 	}
 	ErrorCode_value = map[string]int32{
 		"ERROR_CODE_UNSPECIFIED": 0,
@@ -800,6 +806,7 @@ var (
 		"UNREADABLE_PATH":        30,
 		"SHARD_LOST":             43,
 		"KEY_IN_LOST_SHARD":      44,
+		"NO_SUBSCRIBER":          47,
 	}
 )
 
@@ -4062,7 +4069,7 @@ type ConfigureQueue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"` // queue id
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Qtype         string                 `protobuf:"bytes,3,opt,name=qtype,proto3" json:"qtype,omitempty"`         // direct, topic or fanout
+	Qtype         string                 `protobuf:"bytes,3,opt,name=qtype,proto3" json:"qtype,omitempty"`         // as in Queue
 	Retention     *Retention             `protobuf:"bytes,5,opt,name=retention,proto3" json:"retention,omitempty"` // of what was published; unset: the defaults
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4131,8 +4138,10 @@ type Binding struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"` // socket id
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Partition     uint32                 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"` // the socket's
-	Pattern       string                 `protobuf:"bytes,4,opt,name=pattern,proto3" json:"pattern,omitempty"`      // a routing key, of a topic queue a pattern; empty: the socket's name
+	Partition     uint32                 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`  // the socket's
+	Pattern       string                 `protobuf:"bytes,4,opt,name=pattern,proto3" json:"pattern,omitempty"`       // a routing key, of a topic queue a pattern; empty: the socket's name
+	Owners        []uint32               `protobuf:"varint,5,rep,packed,name=owners,proto3" json:"owners,omitempty"` // the shards that own its new calls, if they are several; from Level080 on
+	Actor         string                 `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`           // as in Subscription
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4195,12 +4204,29 @@ func (x *Binding) GetPattern() string {
 	return ""
 }
 
+func (x *Binding) GetOwners() []uint32 {
+	if x != nil {
+		return x.Owners
+	}
+	return nil
+}
+
+func (x *Binding) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
 // Bind tells a queue's home partition what one of the queue's sockets takes.
 type Bind struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
-	Binding       *Binding               `protobuf:"bytes,2,opt,name=binding,proto3" json:"binding,omitempty"`
-	Gone          bool                   `protobuf:"varint,3,opt,name=gone,proto3" json:"gone,omitempty"` // the socket takes nothing of it any more; of the binding only the socket counts
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Queue   string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	Binding *Binding               `protobuf:"bytes,2,opt,name=binding,proto3" json:"binding,omitempty"`
+	Gone    bool                   `protobuf:"varint,3,opt,name=gone,proto3" json:"gone,omitempty"` // the socket takes nothing of it any more; of the binding only the socket counts
+	// For a topic, these fields replace binding. They have all changes of one processor.
+	Bound         []*Binding `protobuf:"bytes,4,rep,name=bound,proto3" json:"bound,omitempty"`
+	Unbound       []string   `protobuf:"bytes,5,rep,name=unbound,proto3" json:"unbound,omitempty"` // socket IDs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4256,6 +4282,20 @@ func (x *Bind) GetGone() bool {
 	return false
 }
 
+func (x *Bind) GetBound() []*Binding {
+	if x != nil {
+		return x.Bound
+	}
+	return nil
+}
+
+func (x *Bind) GetUnbound() []string {
+	if x != nil {
+		return x.Unbound
+	}
+	return nil
+}
+
 // RemoveQueue has its home partition forget a queue. What was published stays
 // to be read.
 type RemoveQueue struct {
@@ -4306,16 +4346,23 @@ func (x *RemoveQueue) GetQueue() string {
 // to all of them or to none. It is answered like a call that has ended, whose
 // result names the calls that came of it.
 type Publish struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Queue         string                 `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"` // queue id
-	RoutingKey    string                 `protobuf:"bytes,3,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
-	Arguments     *Arguments             `protobuf:"bytes,4,opt,name=arguments,proto3" json:"arguments,omitempty"`
-	Content       []byte                 `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"` // hash of queue, routing key and arguments
-	Owner         string                 `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
-	Priority      int32                  `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
-	Trace         []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                     // as of the call
-	RunTags       *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"` // from LevelRunTags on
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Id         []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Queue      string                 `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"` // queue id
+	RoutingKey string                 `protobuf:"bytes,3,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
+	Arguments  *Arguments             `protobuf:"bytes,4,opt,name=arguments,proto3" json:"arguments,omitempty"`
+	Content    []byte                 `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"` // hash of queue, routing key and arguments
+	Owner      string                 `protobuf:"bytes,6,opt,name=owner,proto3" json:"owner,omitempty"`
+	Priority   int32                  `protobuf:"varint,7,opt,name=priority,proto3" json:"priority,omitempty"`
+	Trace      []byte                 `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                     // as of the call
+	RunTags    *RunTags               `protobuf:"bytes,720,opt,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"` // from LevelRunTags on
+	// The remaining fields are set from Level080 on.
+	Tracking []byte `protobuf:"bytes,8,opt,name=tracking,proto3" json:"tracking,omitempty"` // as in Enqueue
+	Parent   []byte `protobuf:"bytes,9,opt,name=parent,proto3" json:"parent,omitempty"`
+	Optional bool   `protobuf:"varint,10,opt,name=optional,proto3" json:"optional,omitempty"` // a topic drops the message if it matches nobody
+	// The topic's name, if the sender has already committed the message. It is then never refused. queue is
+	// empty if the topic did not exist.
+	CommittedTo   string `protobuf:"bytes,11,opt,name=committed_to,json=committedTo,proto3" json:"committed_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4413,6 +4460,34 @@ func (x *Publish) GetRunTags() *RunTags {
 	return nil
 }
 
+func (x *Publish) GetTracking() []byte {
+	if x != nil {
+		return x.Tracking
+	}
+	return nil
+}
+
+func (x *Publish) GetParent() []byte {
+	if x != nil {
+		return x.Parent
+	}
+	return nil
+}
+
+func (x *Publish) GetOptional() bool {
+	if x != nil {
+		return x.Optional
+	}
+	return false
+}
+
+func (x *Publish) GetCommittedTo() string {
+	if x != nil {
+		return x.CommittedTo
+	}
+	return ""
+}
+
 // FanOut brings a publish to the sockets of another partition.
 type FanOut struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4470,8 +4545,10 @@ func (x *FanOut) GetCopies() []*Copy {
 type Copy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Socket        string                 `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"` // socket id
-	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`     // its name
+	Socket        string                 `protobuf:"bytes,2,opt,name=socket,proto3" json:"socket,omitempty"`                        // socket id
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`                            // its name
+	ActorId       *string                `protobuf:"bytes,4,opt,name=actor_id,json=actorId,proto3,oneof" json:"actor_id,omitempty"` // for a method that subscribes to a topic; it precedes the message
+	Problem       string                 `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`                      // why the message names no actor; the copy then becomes a dead letter
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4527,17 +4604,32 @@ func (x *Copy) GetName() string {
 	return ""
 }
 
+func (x *Copy) GetActorId() string {
+	if x != nil && x.ActorId != nil {
+		return *x.ActorId
+	}
+	return ""
+}
+
+func (x *Copy) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
 // RedriveDead sends dead letters of this partition again: a call that failed or
 // expired as a new call to its socket, a message of which no call was made to its
 // target. The new id follows from the letter's; the letter goes. Each is answered
 // by itself.
 type RedriveDead struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Ids           [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`             // at most 256
-	Owner         string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`         // of the new calls; empty: as before
-	Successor     string                 `protobuf:"bytes,3,opt,name=successor,proto3" json:"successor,omitempty"` // as in RerunCall
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Ids            [][]byte               `protobuf:"bytes,1,rep,name=ids,proto3" json:"ids,omitempty"`                                               // at most 256
+	Owner          string                 `protobuf:"bytes,2,opt,name=owner,proto3" json:"owner,omitempty"`                                           // of the new calls; empty: as before
+	Successor      string                 `protobuf:"bytes,3,opt,name=successor,proto3" json:"successor,omitempty"`                                   // as in RerunCall
+	TopicPartition uint32                 `protobuf:"varint,20,opt,name=topic_partition,json=topicPartition,proto3" json:"topic_partition,omitempty"` // set if successor is a topic; from Level080 on
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RedriveDead) Reset() {
@@ -4589,6 +4681,13 @@ func (x *RedriveDead) GetSuccessor() string {
 		return x.Successor
 	}
 	return ""
+}
+
+func (x *RedriveDead) GetTopicPartition() uint32 {
+	if x != nil {
+		return x.TopicPartition
+	}
+	return 0
 }
 
 // DropDead forgets dead letters; the calls that they were stay in lists. Each is
@@ -8823,6 +8922,7 @@ type ConfigureSocket struct {
 	LatestKey      int64                  `protobuf:"varint,911,opt,name=latest_key,json=latestKey,proto3" json:"latest_key,omitempty"`               // the partition sets it to its newest key's time when the route changes, in milliseconds
 	Webhook        bool                   `protobuf:"varint,947,opt,name=webhook,proto3" json:"webhook,omitempty"`                                    // its function is a webhook; from Level080 on
 	GateAtHome     bool                   `protobuf:"varint,948,opt,name=gate_at_home,json=gateAtHome,proto3" json:"gate_at_home,omitempty"`          // away from home: it has a gate, and its route has a key
+	Topics         []*TopicHome           `protobuf:"bytes,964,rep,name=topics,proto3" json:"topics,omitempty"`                                       // its topics in other partitions, if its mailbox is bounded; from Level080 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -9144,6 +9244,66 @@ func (x *ConfigureSocket) GetGateAtHome() bool {
 	return false
 }
 
+func (x *ConfigureSocket) GetTopics() []*TopicHome {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+// TopicHome locates a topic that must learn when a subscriber is full.
+type TopicHome struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"` // id
+	Partition     uint32                 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicHome) Reset() {
+	*x = TopicHome{}
+	mi := &file_messages_commands_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicHome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicHome) ProtoMessage() {}
+
+func (x *TopicHome) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicHome.ProtoReflect.Descriptor instead.
+func (*TopicHome) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *TopicHome) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *TopicHome) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
 // Route says which shards own the new calls of a socket. See package internal/state/shard.
 type Route struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -9158,7 +9318,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9170,7 +9330,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[78]
+	mi := &file_messages_commands_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9183,7 +9343,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{78}
+	return file_messages_commands_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Route) GetPartitions() []uint32 {
@@ -9232,7 +9392,7 @@ type ConfigureClass struct {
 
 func (x *ConfigureClass) Reset() {
 	*x = ConfigureClass{}
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9244,7 +9404,7 @@ func (x *ConfigureClass) String() string {
 func (*ConfigureClass) ProtoMessage() {}
 
 func (x *ConfigureClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[79]
+	mi := &file_messages_commands_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9257,7 +9417,7 @@ func (x *ConfigureClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureClass.ProtoReflect.Descriptor instead.
 func (*ConfigureClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{79}
+	return file_messages_commands_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ConfigureClass) GetProcessor() string {
@@ -9339,7 +9499,7 @@ type MoveActors struct {
 
 func (x *MoveActors) Reset() {
 	*x = MoveActors{}
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9351,7 +9511,7 @@ func (x *MoveActors) String() string {
 func (*MoveActors) ProtoMessage() {}
 
 func (x *MoveActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[80]
+	mi := &file_messages_commands_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9364,7 +9524,7 @@ func (x *MoveActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveActors.ProtoReflect.Descriptor instead.
 func (*MoveActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{80}
+	return file_messages_commands_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *MoveActors) GetProcessor() string {
@@ -9475,7 +9635,7 @@ type MovedActor struct {
 
 func (x *MovedActor) Reset() {
 	*x = MovedActor{}
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9487,7 +9647,7 @@ func (x *MovedActor) String() string {
 func (*MovedActor) ProtoMessage() {}
 
 func (x *MovedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[81]
+	mi := &file_messages_commands_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9500,7 +9660,7 @@ func (x *MovedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedActor.ProtoReflect.Descriptor instead.
 func (*MovedActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{81}
+	return file_messages_commands_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *MovedActor) GetVersion() uint32 {
@@ -9573,7 +9733,7 @@ type MovedKey struct {
 
 func (x *MovedKey) Reset() {
 	*x = MovedKey{}
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9585,7 +9745,7 @@ func (x *MovedKey) String() string {
 func (*MovedKey) ProtoMessage() {}
 
 func (x *MovedKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[82]
+	mi := &file_messages_commands_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9598,7 +9758,7 @@ func (x *MovedKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedKey.ProtoReflect.Descriptor instead.
 func (*MovedKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{82}
+	return file_messages_commands_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *MovedKey) GetPaused() bool {
@@ -9647,7 +9807,7 @@ type LeftCalls struct {
 
 func (x *LeftCalls) Reset() {
 	*x = LeftCalls{}
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9659,7 +9819,7 @@ func (x *LeftCalls) String() string {
 func (*LeftCalls) ProtoMessage() {}
 
 func (x *LeftCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[83]
+	mi := &file_messages_commands_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9672,7 +9832,7 @@ func (x *LeftCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftCalls.ProtoReflect.Descriptor instead.
 func (*LeftCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{83}
+	return file_messages_commands_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *LeftCalls) GetLeft() uint32 {
@@ -9701,7 +9861,7 @@ type FreedPermit struct {
 
 func (x *FreedPermit) Reset() {
 	*x = FreedPermit{}
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9713,7 +9873,7 @@ func (x *FreedPermit) String() string {
 func (*FreedPermit) ProtoMessage() {}
 
 func (x *FreedPermit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[84]
+	mi := &file_messages_commands_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9726,7 +9886,7 @@ func (x *FreedPermit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreedPermit.ProtoReflect.Descriptor instead.
 func (*FreedPermit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{84}
+	return file_messages_commands_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *FreedPermit) GetKey() string {
@@ -9763,7 +9923,7 @@ type MovedFeed struct {
 
 func (x *MovedFeed) Reset() {
 	*x = MovedFeed{}
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9775,7 +9935,7 @@ func (x *MovedFeed) String() string {
 func (*MovedFeed) ProtoMessage() {}
 
 func (x *MovedFeed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[85]
+	mi := &file_messages_commands_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9788,7 +9948,7 @@ func (x *MovedFeed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedFeed.ProtoReflect.Descriptor instead.
 func (*MovedFeed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{85}
+	return file_messages_commands_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *MovedFeed) GetStay() *Stay {
@@ -9830,7 +9990,7 @@ type Stay struct {
 
 func (x *Stay) Reset() {
 	*x = Stay{}
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9842,7 +10002,7 @@ func (x *Stay) String() string {
 func (*Stay) ProtoMessage() {}
 
 func (x *Stay) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[86]
+	mi := &file_messages_commands_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9855,7 +10015,7 @@ func (x *Stay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stay.ProtoReflect.Descriptor instead.
 func (*Stay) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{86}
+	return file_messages_commands_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Stay) GetPartition() uint32 {
@@ -9884,7 +10044,7 @@ type SetLowSpace struct {
 
 func (x *SetLowSpace) Reset() {
 	*x = SetLowSpace{}
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9896,7 +10056,7 @@ func (x *SetLowSpace) String() string {
 func (*SetLowSpace) ProtoMessage() {}
 
 func (x *SetLowSpace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[87]
+	mi := &file_messages_commands_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9909,7 +10069,7 @@ func (x *SetLowSpace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLowSpace.ProtoReflect.Descriptor instead.
 func (*SetLowSpace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{87}
+	return file_messages_commands_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *SetLowSpace) GetPartition() uint32 {
@@ -9938,7 +10098,7 @@ type FindCycle struct {
 
 func (x *FindCycle) Reset() {
 	*x = FindCycle{}
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9950,7 +10110,7 @@ func (x *FindCycle) String() string {
 func (*FindCycle) ProtoMessage() {}
 
 func (x *FindCycle) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[88]
+	mi := &file_messages_commands_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9963,7 +10123,7 @@ func (x *FindCycle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCycle.ProtoReflect.Descriptor instead.
 func (*FindCycle) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{88}
+	return file_messages_commands_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *FindCycle) GetPath() []*Waiter {
@@ -9999,7 +10159,7 @@ type Waiter struct {
 
 func (x *Waiter) Reset() {
 	*x = Waiter{}
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10011,7 +10171,7 @@ func (x *Waiter) String() string {
 func (*Waiter) ProtoMessage() {}
 
 func (x *Waiter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[89]
+	mi := &file_messages_commands_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10024,7 +10184,7 @@ func (x *Waiter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Waiter.ProtoReflect.Descriptor instead.
 func (*Waiter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{89}
+	return file_messages_commands_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Waiter) GetCall() []byte {
@@ -10067,7 +10227,7 @@ type WantActor struct {
 
 func (x *WantActor) Reset() {
 	*x = WantActor{}
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10079,7 +10239,7 @@ func (x *WantActor) String() string {
 func (*WantActor) ProtoMessage() {}
 
 func (x *WantActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[90]
+	mi := &file_messages_commands_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10092,7 +10252,7 @@ func (x *WantActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WantActor.ProtoReflect.Descriptor instead.
 func (*WantActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{90}
+	return file_messages_commands_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *WantActor) GetProcessor() string {
@@ -10171,7 +10331,7 @@ type FinishMove struct {
 
 func (x *FinishMove) Reset() {
 	*x = FinishMove{}
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10183,7 +10343,7 @@ func (x *FinishMove) String() string {
 func (*FinishMove) ProtoMessage() {}
 
 func (x *FinishMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[91]
+	mi := &file_messages_commands_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10196,7 +10356,7 @@ func (x *FinishMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishMove.ProtoReflect.Descriptor instead.
 func (*FinishMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{91}
+	return file_messages_commands_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *FinishMove) GetProcessor() string {
@@ -10246,7 +10406,7 @@ type Schedule struct {
 
 func (x *Schedule) Reset() {
 	*x = Schedule{}
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10258,7 +10418,7 @@ func (x *Schedule) String() string {
 func (*Schedule) ProtoMessage() {}
 
 func (x *Schedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[92]
+	mi := &file_messages_commands_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10271,7 +10431,7 @@ func (x *Schedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Schedule.ProtoReflect.Descriptor instead.
 func (*Schedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{92}
+	return file_messages_commands_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Schedule) GetCron() string {
@@ -10368,7 +10528,7 @@ type ScheduleState struct {
 
 func (x *ScheduleState) Reset() {
 	*x = ScheduleState{}
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10380,7 +10540,7 @@ func (x *ScheduleState) String() string {
 func (*ScheduleState) ProtoMessage() {}
 
 func (x *ScheduleState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[93]
+	mi := &file_messages_commands_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10393,7 +10553,7 @@ func (x *ScheduleState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleState.ProtoReflect.Descriptor instead.
 func (*ScheduleState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{93}
+	return file_messages_commands_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ScheduleState) GetSocket() string {
@@ -10513,7 +10673,7 @@ type TickPeriod struct {
 
 func (x *TickPeriod) Reset() {
 	*x = TickPeriod{}
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10525,7 +10685,7 @@ func (x *TickPeriod) String() string {
 func (*TickPeriod) ProtoMessage() {}
 
 func (x *TickPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[94]
+	mi := &file_messages_commands_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10538,7 +10698,7 @@ func (x *TickPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickPeriod.ProtoReflect.Descriptor instead.
 func (*TickPeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{94}
+	return file_messages_commands_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *TickPeriod) GetFirst() int64 {
@@ -10568,7 +10728,7 @@ type Leap struct {
 
 func (x *Leap) Reset() {
 	*x = Leap{}
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10580,7 +10740,7 @@ func (x *Leap) String() string {
 func (*Leap) ProtoMessage() {}
 
 func (x *Leap) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[95]
+	mi := &file_messages_commands_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10593,7 +10753,7 @@ func (x *Leap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leap.ProtoReflect.Descriptor instead.
 func (*Leap) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{95}
+	return file_messages_commands_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Leap) GetAfter() int64 {
@@ -10636,7 +10796,7 @@ type FireSchedule struct {
 
 func (x *FireSchedule) Reset() {
 	*x = FireSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10648,7 +10808,7 @@ func (x *FireSchedule) String() string {
 func (*FireSchedule) ProtoMessage() {}
 
 func (x *FireSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[96]
+	mi := &file_messages_commands_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10661,7 +10821,7 @@ func (x *FireSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedule.ProtoReflect.Descriptor instead.
 func (*FireSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{96}
+	return file_messages_commands_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *FireSchedule) GetSocket() string {
@@ -10755,7 +10915,7 @@ type NamedSchedule struct {
 
 func (x *NamedSchedule) Reset() {
 	*x = NamedSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10767,7 +10927,7 @@ func (x *NamedSchedule) String() string {
 func (*NamedSchedule) ProtoMessage() {}
 
 func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[97]
+	mi := &file_messages_commands_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10780,7 +10940,7 @@ func (x *NamedSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedSchedule.ProtoReflect.Descriptor instead.
 func (*NamedSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{97}
+	return file_messages_commands_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *NamedSchedule) GetName() string {
@@ -10929,7 +11089,7 @@ type TickCall struct {
 
 func (x *TickCall) Reset() {
 	*x = TickCall{}
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10941,7 +11101,7 @@ func (x *TickCall) String() string {
 func (*TickCall) ProtoMessage() {}
 
 func (x *TickCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[98]
+	mi := &file_messages_commands_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10954,7 +11114,7 @@ func (x *TickCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TickCall.ProtoReflect.Descriptor instead.
 func (*TickCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{98}
+	return file_messages_commands_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *TickCall) GetArguments() *Arguments {
@@ -11005,7 +11165,7 @@ type ChangeSchedule struct {
 
 func (x *ChangeSchedule) Reset() {
 	*x = ChangeSchedule{}
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11017,7 +11177,7 @@ func (x *ChangeSchedule) String() string {
 func (*ChangeSchedule) ProtoMessage() {}
 
 func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[99]
+	mi := &file_messages_commands_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11030,7 +11190,7 @@ func (x *ChangeSchedule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeSchedule.ProtoReflect.Descriptor instead.
 func (*ChangeSchedule) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{99}
+	return file_messages_commands_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ChangeSchedule) GetSocket() string {
@@ -11137,7 +11297,7 @@ type FireSchedules struct {
 
 func (x *FireSchedules) Reset() {
 	*x = FireSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11149,7 +11309,7 @@ func (x *FireSchedules) String() string {
 func (*FireSchedules) ProtoMessage() {}
 
 func (x *FireSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[100]
+	mi := &file_messages_commands_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11162,7 +11322,7 @@ func (x *FireSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FireSchedules.ProtoReflect.Descriptor instead.
 func (*FireSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{100}
+	return file_messages_commands_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *FireSchedules) GetTicks() []*NamedTick {
@@ -11203,7 +11363,7 @@ type NamedTick struct {
 
 func (x *NamedTick) Reset() {
 	*x = NamedTick{}
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11215,7 +11375,7 @@ func (x *NamedTick) String() string {
 func (*NamedTick) ProtoMessage() {}
 
 func (x *NamedTick) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[101]
+	mi := &file_messages_commands_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11228,7 +11388,7 @@ func (x *NamedTick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedTick.ProtoReflect.Descriptor instead.
 func (*NamedTick) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{101}
+	return file_messages_commands_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *NamedTick) GetSocket() string {
@@ -11302,7 +11462,7 @@ type TransferSchedules struct {
 
 func (x *TransferSchedules) Reset() {
 	*x = TransferSchedules{}
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11314,7 +11474,7 @@ func (x *TransferSchedules) String() string {
 func (*TransferSchedules) ProtoMessage() {}
 
 func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[102]
+	mi := &file_messages_commands_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11327,7 +11487,7 @@ func (x *TransferSchedules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferSchedules.ProtoReflect.Descriptor instead.
 func (*TransferSchedules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{102}
+	return file_messages_commands_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *TransferSchedules) GetSocket() string {
@@ -11387,7 +11547,7 @@ type Backfill struct {
 
 func (x *Backfill) Reset() {
 	*x = Backfill{}
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11399,7 +11559,7 @@ func (x *Backfill) String() string {
 func (*Backfill) ProtoMessage() {}
 
 func (x *Backfill) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[103]
+	mi := &file_messages_commands_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11412,7 +11572,7 @@ func (x *Backfill) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backfill.ProtoReflect.Descriptor instead.
 func (*Backfill) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{103}
+	return file_messages_commands_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Backfill) GetSocket() string {
@@ -11470,7 +11630,7 @@ type Ticked struct {
 
 func (x *Ticked) Reset() {
 	*x = Ticked{}
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11482,7 +11642,7 @@ func (x *Ticked) String() string {
 func (*Ticked) ProtoMessage() {}
 
 func (x *Ticked) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[104]
+	mi := &file_messages_commands_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11495,7 +11655,7 @@ func (x *Ticked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticked.ProtoReflect.Descriptor instead.
 func (*Ticked) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{104}
+	return file_messages_commands_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Ticked) GetDone() uint32 {
@@ -11541,7 +11701,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11553,7 +11713,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[105]
+	mi := &file_messages_commands_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11566,7 +11726,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{105}
+	return file_messages_commands_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Retention) GetAge() int64 {
@@ -11622,7 +11782,7 @@ type PlugTo struct {
 
 func (x *PlugTo) Reset() {
 	*x = PlugTo{}
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11634,7 +11794,7 @@ func (x *PlugTo) String() string {
 func (*PlugTo) ProtoMessage() {}
 
 func (x *PlugTo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[106]
+	mi := &file_messages_commands_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11647,7 +11807,7 @@ func (x *PlugTo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugTo.ProtoReflect.Descriptor instead.
 func (*PlugTo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{106}
+	return file_messages_commands_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *PlugTo) GetPlug() string {
@@ -11731,7 +11891,7 @@ type PlugFrom struct {
 
 func (x *PlugFrom) Reset() {
 	*x = PlugFrom{}
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11743,7 +11903,7 @@ func (x *PlugFrom) String() string {
 func (*PlugFrom) ProtoMessage() {}
 
 func (x *PlugFrom) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[107]
+	mi := &file_messages_commands_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11756,7 +11916,7 @@ func (x *PlugFrom) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlugFrom.ProtoReflect.Descriptor instead.
 func (*PlugFrom) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{107}
+	return file_messages_commands_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *PlugFrom) GetPlug() string {
@@ -11834,7 +11994,7 @@ type RemoveSocket struct {
 
 func (x *RemoveSocket) Reset() {
 	*x = RemoveSocket{}
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11846,7 +12006,7 @@ func (x *RemoveSocket) String() string {
 func (*RemoveSocket) ProtoMessage() {}
 
 func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[108]
+	mi := &file_messages_commands_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11859,7 +12019,7 @@ func (x *RemoveSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSocket.ProtoReflect.Descriptor instead.
 func (*RemoveSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{108}
+	return file_messages_commands_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RemoveSocket) GetSocket() string {
@@ -11888,7 +12048,7 @@ type MoveSink struct {
 
 func (x *MoveSink) Reset() {
 	*x = MoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11900,7 +12060,7 @@ func (x *MoveSink) String() string {
 func (*MoveSink) ProtoMessage() {}
 
 func (x *MoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[109]
+	mi := &file_messages_commands_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11913,7 +12073,7 @@ func (x *MoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveSink.ProtoReflect.Descriptor instead.
 func (*MoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{109}
+	return file_messages_commands_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *MoveSink) GetSink() string {
@@ -11946,7 +12106,7 @@ type SinkMove struct {
 
 func (x *SinkMove) Reset() {
 	*x = SinkMove{}
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11958,7 +12118,7 @@ func (x *SinkMove) String() string {
 func (*SinkMove) ProtoMessage() {}
 
 func (x *SinkMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[110]
+	mi := &file_messages_commands_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11971,7 +12131,7 @@ func (x *SinkMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkMove.ProtoReflect.Descriptor instead.
 func (*SinkMove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{110}
+	return file_messages_commands_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *SinkMove) GetSocket() string {
@@ -12033,7 +12193,7 @@ type RemoveSink struct {
 
 func (x *RemoveSink) Reset() {
 	*x = RemoveSink{}
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12045,7 +12205,7 @@ func (x *RemoveSink) String() string {
 func (*RemoveSink) ProtoMessage() {}
 
 func (x *RemoveSink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[111]
+	mi := &file_messages_commands_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12058,7 +12218,7 @@ func (x *RemoveSink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSink.ProtoReflect.Descriptor instead.
 func (*RemoveSink) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{111}
+	return file_messages_commands_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RemoveSink) GetSink() string {
@@ -12087,7 +12247,7 @@ type Ingest struct {
 
 func (x *Ingest) Reset() {
 	*x = Ingest{}
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12099,7 +12259,7 @@ func (x *Ingest) String() string {
 func (*Ingest) ProtoMessage() {}
 
 func (x *Ingest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[112]
+	mi := &file_messages_commands_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12112,7 +12272,7 @@ func (x *Ingest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ingest.ProtoReflect.Descriptor instead.
 func (*Ingest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{112}
+	return file_messages_commands_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Ingest) GetSource() string {
@@ -12189,7 +12349,7 @@ type IngestItem struct {
 
 func (x *IngestItem) Reset() {
 	*x = IngestItem{}
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12201,7 +12361,7 @@ func (x *IngestItem) String() string {
 func (*IngestItem) ProtoMessage() {}
 
 func (x *IngestItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[113]
+	mi := &file_messages_commands_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12214,7 +12374,7 @@ func (x *IngestItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IngestItem.ProtoReflect.Descriptor instead.
 func (*IngestItem) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{113}
+	return file_messages_commands_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *IngestItem) GetCall() *Enqueue {
@@ -12290,7 +12450,7 @@ type ForwardIngested struct {
 
 func (x *ForwardIngested) Reset() {
 	*x = ForwardIngested{}
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12302,7 +12462,7 @@ func (x *ForwardIngested) String() string {
 func (*ForwardIngested) ProtoMessage() {}
 
 func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[114]
+	mi := &file_messages_commands_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12315,7 +12475,7 @@ func (x *ForwardIngested) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardIngested.ProtoReflect.Descriptor instead.
 func (*ForwardIngested) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{114}
+	return file_messages_commands_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ForwardIngested) GetItems() []*IngestItem {
@@ -12335,7 +12495,7 @@ type RemoveSource struct {
 
 func (x *RemoveSource) Reset() {
 	*x = RemoveSource{}
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12347,7 +12507,7 @@ func (x *RemoveSource) String() string {
 func (*RemoveSource) ProtoMessage() {}
 
 func (x *RemoveSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[115]
+	mi := &file_messages_commands_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12360,7 +12520,7 @@ func (x *RemoveSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSource.ProtoReflect.Descriptor instead.
 func (*RemoveSource) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{115}
+	return file_messages_commands_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RemoveSource) GetSource() string {
@@ -12379,7 +12539,7 @@ type RemoveProcessor struct {
 
 func (x *RemoveProcessor) Reset() {
 	*x = RemoveProcessor{}
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12391,7 +12551,7 @@ func (x *RemoveProcessor) String() string {
 func (*RemoveProcessor) ProtoMessage() {}
 
 func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[116]
+	mi := &file_messages_commands_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12404,7 +12564,7 @@ func (x *RemoveProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveProcessor.ProtoReflect.Descriptor instead.
 func (*RemoveProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{116}
+	return file_messages_commands_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *RemoveProcessor) GetProcessor() string {
@@ -12430,7 +12590,7 @@ type Deliver struct {
 
 func (x *Deliver) Reset() {
 	*x = Deliver{}
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12442,7 +12602,7 @@ func (x *Deliver) String() string {
 func (*Deliver) ProtoMessage() {}
 
 func (x *Deliver) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[117]
+	mi := &file_messages_commands_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12455,7 +12615,7 @@ func (x *Deliver) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliver.ProtoReflect.Descriptor instead.
 func (*Deliver) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{117}
+	return file_messages_commands_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Deliver) GetFrom() uint32 {
@@ -12504,7 +12664,7 @@ type Parcel struct {
 
 func (x *Parcel) Reset() {
 	*x = Parcel{}
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12516,7 +12676,7 @@ func (x *Parcel) String() string {
 func (*Parcel) ProtoMessage() {}
 
 func (x *Parcel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[118]
+	mi := &file_messages_commands_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12529,7 +12689,7 @@ func (x *Parcel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parcel.ProtoReflect.Descriptor instead.
 func (*Parcel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{118}
+	return file_messages_commands_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Parcel) GetType() uint32 {
@@ -12557,7 +12717,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12569,7 +12729,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[119]
+	mi := &file_messages_commands_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12582,7 +12742,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{119}
+	return file_messages_commands_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Delivered) GetTo() uint32 {
@@ -12609,19 +12769,20 @@ type KeyRules struct {
 	Concurrency   int32                  `protobuf:"varint,4,opt,name=concurrency,proto3" json:"concurrency,omitempty"`                      // with join, replace or cache, 0 means 1
 	Rate          string                 `protobuf:"bytes,5,opt,name=rate,proto3" json:"rate,omitempty"`
 	MaxWaiting    int64                  `protobuf:"varint,6,opt,name=max_waiting,json=maxWaiting,proto3" json:"max_waiting,omitempty"`
-	Busy          string                 `protobuf:"bytes,7,opt,name=busy,proto3" json:"busy,omitempty"`                       // join or replace; anything else waits
-	Debounce      int64                  `protobuf:"varint,8,opt,name=debounce,proto3" json:"debounce,omitempty"`              // milliseconds
-	MaxWait       int64                  `protobuf:"varint,9,opt,name=max_wait,json=maxWait,proto3" json:"max_wait,omitempty"` // milliseconds
-	Cache         int64                  `protobuf:"varint,10,opt,name=cache,proto3" json:"cache,omitempty"`                   // milliseconds
-	Batch         uint32                 `protobuf:"varint,34,opt,name=batch,proto3" json:"batch,omitempty"`                   // the size of a full batch, or 0; from Level080 on
-	Parameter     string                 `protobuf:"bytes,35,opt,name=parameter,proto3" json:"parameter,omitempty"`            // with batch: the name by which a call can pass its one value
+	Busy          string                 `protobuf:"bytes,7,opt,name=busy,proto3" json:"busy,omitempty"`                              // join or replace; anything else waits
+	Debounce      int64                  `protobuf:"varint,8,opt,name=debounce,proto3" json:"debounce,omitempty"`                     // milliseconds
+	MaxWait       int64                  `protobuf:"varint,9,opt,name=max_wait,json=maxWait,proto3" json:"max_wait,omitempty"`        // milliseconds
+	Cache         int64                  `protobuf:"varint,10,opt,name=cache,proto3" json:"cache,omitempty"`                          // milliseconds
+	OfMessage     bool                   `protobuf:"varint,27,opt,name=of_message,json=ofMessage,proto3" json:"of_message,omitempty"` // the socket subscribes, so per names a field of a call's one value; from Level080 on
+	Batch         uint32                 `protobuf:"varint,34,opt,name=batch,proto3" json:"batch,omitempty"`                          // the size of a full batch, or 0; from Level080 on
+	Parameter     string                 `protobuf:"bytes,35,opt,name=parameter,proto3" json:"parameter,omitempty"`                   // with batch or of_message: the name by which a call can pass its one value
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *KeyRules) Reset() {
 	*x = KeyRules{}
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12633,7 +12794,7 @@ func (x *KeyRules) String() string {
 func (*KeyRules) ProtoMessage() {}
 
 func (x *KeyRules) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[120]
+	mi := &file_messages_commands_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12646,7 +12807,7 @@ func (x *KeyRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyRules.ProtoReflect.Descriptor instead.
 func (*KeyRules) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{120}
+	return file_messages_commands_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *KeyRules) GetPer() string {
@@ -12719,6 +12880,13 @@ func (x *KeyRules) GetCache() int64 {
 	return 0
 }
 
+func (x *KeyRules) GetOfMessage() bool {
+	if x != nil {
+		return x.OfMessage
+	}
+	return false
+}
+
 func (x *KeyRules) GetBatch() uint32 {
 	if x != nil {
 		return x.Batch
@@ -12749,7 +12917,7 @@ type ConfigureKey struct {
 
 func (x *ConfigureKey) Reset() {
 	*x = ConfigureKey{}
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12761,7 +12929,7 @@ func (x *ConfigureKey) String() string {
 func (*ConfigureKey) ProtoMessage() {}
 
 func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[121]
+	mi := &file_messages_commands_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12774,7 +12942,7 @@ func (x *ConfigureKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureKey.ProtoReflect.Descriptor instead.
 func (*ConfigureKey) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{121}
+	return file_messages_commands_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ConfigureKey) GetSocket() string {
@@ -12838,7 +13006,7 @@ type SetState struct {
 
 func (x *SetState) Reset() {
 	*x = SetState{}
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12850,7 +13018,7 @@ func (x *SetState) String() string {
 func (*SetState) ProtoMessage() {}
 
 func (x *SetState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[122]
+	mi := &file_messages_commands_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12863,7 +13031,7 @@ func (x *SetState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetState.ProtoReflect.Descriptor instead.
 func (*SetState) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{122}
+	return file_messages_commands_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *SetState) GetProcessor() string {
@@ -12943,7 +13111,7 @@ type RewriteActors struct {
 
 func (x *RewriteActors) Reset() {
 	*x = RewriteActors{}
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12955,7 +13123,7 @@ func (x *RewriteActors) String() string {
 func (*RewriteActors) ProtoMessage() {}
 
 func (x *RewriteActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[123]
+	mi := &file_messages_commands_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12968,7 +13136,7 @@ func (x *RewriteActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActors.ProtoReflect.Descriptor instead.
 func (*RewriteActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{123}
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *RewriteActors) GetProcessor() string {
@@ -13015,7 +13183,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13027,7 +13195,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13040,7 +13208,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -13106,7 +13274,7 @@ type IndexLoader struct {
 
 func (x *IndexLoader) Reset() {
 	*x = IndexLoader{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13118,7 +13286,7 @@ func (x *IndexLoader) String() string {
 func (*IndexLoader) ProtoMessage() {}
 
 func (x *IndexLoader) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13131,7 +13299,7 @@ func (x *IndexLoader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
 func (*IndexLoader) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *IndexLoader) GetCommit() string {
@@ -13181,7 +13349,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13193,7 +13361,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13206,7 +13374,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -13234,7 +13402,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13246,7 +13414,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13259,7 +13427,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -13303,7 +13471,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13315,7 +13483,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13328,7 +13496,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -13406,7 +13574,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13418,7 +13586,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13431,7 +13599,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -13468,7 +13636,7 @@ type ChangePlaces struct {
 
 func (x *ChangePlaces) Reset() {
 	*x = ChangePlaces{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13480,7 +13648,7 @@ func (x *ChangePlaces) String() string {
 func (*ChangePlaces) ProtoMessage() {}
 
 func (x *ChangePlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13493,7 +13661,7 @@ func (x *ChangePlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePlaces.ProtoReflect.Descriptor instead.
 func (*ChangePlaces) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ChangePlaces) GetProcessor() string {
@@ -13546,7 +13714,7 @@ type PlaceChange struct {
 
 func (x *PlaceChange) Reset() {
 	*x = PlaceChange{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13558,7 +13726,7 @@ func (x *PlaceChange) String() string {
 func (*PlaceChange) ProtoMessage() {}
 
 func (x *PlaceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13571,7 +13739,7 @@ func (x *PlaceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceChange.ProtoReflect.Descriptor instead.
 func (*PlaceChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *PlaceChange) GetChange() isPlaceChange_Change {
@@ -13746,7 +13914,7 @@ type PlaceCaller struct {
 
 func (x *PlaceCaller) Reset() {
 	*x = PlaceCaller{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13758,7 +13926,7 @@ func (x *PlaceCaller) String() string {
 func (*PlaceCaller) ProtoMessage() {}
 
 func (x *PlaceCaller) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13771,7 +13939,7 @@ func (x *PlaceCaller) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceCaller.ProtoReflect.Descriptor instead.
 func (*PlaceCaller) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *PlaceCaller) GetSeq() uint64 {
@@ -13816,7 +13984,7 @@ type StandIn struct {
 
 func (x *StandIn) Reset() {
 	*x = StandIn{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13828,7 +13996,7 @@ func (x *StandIn) String() string {
 func (*StandIn) ProtoMessage() {}
 
 func (x *StandIn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13841,7 +14009,7 @@ func (x *StandIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandIn.ProtoReflect.Descriptor instead.
 func (*StandIn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *StandIn) GetSeq() uint64 {
@@ -13984,7 +14152,7 @@ type PlaceCost struct {
 
 func (x *PlaceCost) Reset() {
 	*x = PlaceCost{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13996,7 +14164,7 @@ func (x *PlaceCost) String() string {
 func (*PlaceCost) ProtoMessage() {}
 
 func (x *PlaceCost) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14009,7 +14177,7 @@ func (x *PlaceCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceCost.ProtoReflect.Descriptor instead.
 func (*PlaceCost) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *PlaceCost) GetKey() string {
@@ -14059,7 +14227,7 @@ type PlacePause struct {
 
 func (x *PlacePause) Reset() {
 	*x = PlacePause{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14071,7 +14239,7 @@ func (x *PlacePause) String() string {
 func (*PlacePause) ProtoMessage() {}
 
 func (x *PlacePause) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14084,7 +14252,7 @@ func (x *PlacePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacePause.ProtoReflect.Descriptor instead.
 func (*PlacePause) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *PlacePause) GetKey() string {
@@ -14124,7 +14292,7 @@ type GrantPlaces struct {
 
 func (x *GrantPlaces) Reset() {
 	*x = GrantPlaces{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14136,7 +14304,7 @@ func (x *GrantPlaces) String() string {
 func (*GrantPlaces) ProtoMessage() {}
 
 func (x *GrantPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14149,7 +14317,7 @@ func (x *GrantPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPlaces.ProtoReflect.Descriptor instead.
 func (*GrantPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *GrantPlaces) GetProcessor() string {
@@ -14218,7 +14386,7 @@ type PlaceGrant struct {
 
 func (x *PlaceGrant) Reset() {
 	*x = PlaceGrant{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14230,7 +14398,7 @@ func (x *PlaceGrant) String() string {
 func (*PlaceGrant) ProtoMessage() {}
 
 func (x *PlaceGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14243,7 +14411,7 @@ func (x *PlaceGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGrant.ProtoReflect.Descriptor instead.
 func (*PlaceGrant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *PlaceGrant) GetSeq() uint64 {
@@ -14319,7 +14487,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14331,7 +14499,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14344,7 +14512,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -14415,7 +14583,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14427,7 +14595,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14440,7 +14608,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -14470,7 +14638,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14482,7 +14650,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14495,7 +14663,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -14558,7 +14726,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14570,7 +14738,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14583,7 +14751,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Changes) GetBase() string {
@@ -14787,7 +14955,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14799,7 +14967,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14812,7 +14980,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -14846,7 +15014,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14858,7 +15026,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14871,7 +15039,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -14895,7 +15063,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14907,7 +15075,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14920,7 +15088,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -15027,14 +15195,18 @@ type Request struct {
 	// The node sets this field.
 	Shards []byte `protobuf:"bytes,910,opt,name=shards,proto3" json:"shards,omitempty"`
 	// For an answer, its match. If it is sent to a socket, `tags` are the stored answer's own tags.
-	Match         string `protobuf:"bytes,920,opt,name=match,proto3" json:"match,omitempty"`
+	Match string `protobuf:"bytes,920,opt,name=match,proto3" json:"match,omitempty"`
+	// For a message to a topic, its routing key.
+	RoutingKey string `protobuf:"bytes,937,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
+	// Whether a message to a topic is dropped if it matches no subscriber.
+	Optional      bool `protobuf:"varint,938,opt,name=optional,proto3" json:"optional,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15046,7 +15218,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15059,7 +15231,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -15272,6 +15444,20 @@ func (x *Request) GetMatch() string {
 	return ""
 }
 
+func (x *Request) GetRoutingKey() string {
+	if x != nil {
+		return x.RoutingKey
+	}
+	return ""
+}
+
+func (x *Request) GetOptional() bool {
+	if x != nil {
+		return x.Optional
+	}
+	return false
+}
+
 // SendCall delivers a call that a method or a turn submitted. It is never rejected. A call that
 // cannot be created fails: its durable parent is notified, or it becomes a dead letter.
 type SendCall struct {
@@ -15295,7 +15481,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15307,7 +15493,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15320,7 +15506,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -15432,7 +15618,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15444,7 +15630,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15457,7 +15643,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -15556,7 +15742,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15568,7 +15754,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15581,7 +15767,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -15756,7 +15942,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15768,7 +15954,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15781,7 +15967,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -15942,7 +16128,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15954,7 +16140,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15967,7 +16153,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -16098,7 +16284,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16110,7 +16296,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16123,7 +16309,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -16189,7 +16375,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16201,7 +16387,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16214,7 +16400,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -16262,7 +16448,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16274,7 +16460,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16287,7 +16473,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -16312,7 +16498,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16324,7 +16510,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16337,7 +16523,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -16401,7 +16587,7 @@ type Repetition struct {
 
 func (x *Repetition) Reset() {
 	*x = Repetition{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16413,7 +16599,7 @@ func (x *Repetition) String() string {
 func (*Repetition) ProtoMessage() {}
 
 func (x *Repetition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16426,7 +16612,7 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
 func (*Repetition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Repetition) GetNote() string {
@@ -16518,7 +16704,7 @@ type CopiedHead struct {
 
 func (x *CopiedHead) Reset() {
 	*x = CopiedHead{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16530,7 +16716,7 @@ func (x *CopiedHead) String() string {
 func (*CopiedHead) ProtoMessage() {}
 
 func (x *CopiedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16543,7 +16729,7 @@ func (x *CopiedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedHead.ProtoReflect.Descriptor instead.
 func (*CopiedHead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *CopiedHead) GetRerunOf() []byte {
@@ -16627,7 +16813,7 @@ type CopiedRecorder struct {
 
 func (x *CopiedRecorder) Reset() {
 	*x = CopiedRecorder{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16639,7 +16825,7 @@ func (x *CopiedRecorder) String() string {
 func (*CopiedRecorder) ProtoMessage() {}
 
 func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16652,7 +16838,7 @@ func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedRecorder.ProtoReflect.Descriptor instead.
 func (*CopiedRecorder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *CopiedRecorder) GetId() []byte {
@@ -16683,7 +16869,7 @@ type CopiedEntry struct {
 
 func (x *CopiedEntry) Reset() {
 	*x = CopiedEntry{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16695,7 +16881,7 @@ func (x *CopiedEntry) String() string {
 func (*CopiedEntry) ProtoMessage() {}
 
 func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16708,7 +16894,7 @@ func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEntry.ProtoReflect.Descriptor instead.
 func (*CopiedEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *CopiedEntry) GetArguments() *Arguments {
@@ -16760,7 +16946,7 @@ type CopiedPosition struct {
 
 func (x *CopiedPosition) Reset() {
 	*x = CopiedPosition{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16772,7 +16958,7 @@ func (x *CopiedPosition) String() string {
 func (*CopiedPosition) ProtoMessage() {}
 
 func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16785,7 +16971,7 @@ func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedPosition.ProtoReflect.Descriptor instead.
 func (*CopiedPosition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *CopiedPosition) GetTopic() []byte {
@@ -16835,7 +17021,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16847,7 +17033,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16860,7 +17046,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *JournalPiece) GetFrom() uint32 {
@@ -16897,7 +17083,7 @@ type SetHeir struct {
 
 func (x *SetHeir) Reset() {
 	*x = SetHeir{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16909,7 +17095,7 @@ func (x *SetHeir) String() string {
 func (*SetHeir) ProtoMessage() {}
 
 func (x *SetHeir) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16922,7 +17108,7 @@ func (x *SetHeir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHeir.ProtoReflect.Descriptor instead.
 func (*SetHeir) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *SetHeir) GetCall() []byte {
@@ -16963,7 +17149,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16975,7 +17161,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16988,7 +17174,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -17060,7 +17246,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17072,7 +17258,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17085,7 +17271,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -17146,7 +17332,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17158,7 +17344,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17171,7 +17357,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -17276,7 +17462,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17288,7 +17474,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17301,7 +17487,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -17342,7 +17528,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17354,7 +17540,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17367,7 +17553,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -17439,7 +17625,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17451,7 +17637,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17464,7 +17650,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -17501,7 +17687,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17513,7 +17699,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17526,7 +17712,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -17569,7 +17755,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17581,7 +17767,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17594,7 +17780,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -17616,7 +17802,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17628,7 +17814,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17641,7 +17827,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -17676,7 +17862,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17688,7 +17874,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17701,7 +17887,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -17734,7 +17920,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17746,7 +17932,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17759,7 +17945,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -17823,7 +18009,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17835,7 +18021,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17848,7 +18034,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -17882,7 +18068,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17894,7 +18080,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17907,7 +18093,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -17928,7 +18114,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17940,7 +18126,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17953,7 +18139,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -17982,7 +18168,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17994,7 +18180,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18007,7 +18193,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -18042,7 +18228,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18054,7 +18240,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18067,7 +18253,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -18097,7 +18283,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18109,7 +18295,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18122,7 +18308,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -18193,7 +18379,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18205,7 +18391,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18218,7 +18404,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -18449,7 +18635,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18461,7 +18647,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18474,7 +18660,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -18503,7 +18689,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18515,7 +18701,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18528,7 +18714,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -18564,7 +18750,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18576,7 +18762,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18589,7 +18775,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -18628,7 +18814,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18640,7 +18826,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18653,7 +18839,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -18701,7 +18887,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18713,7 +18899,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18726,7 +18912,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -18747,7 +18933,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18759,7 +18945,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18772,7 +18958,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -18792,7 +18978,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18804,7 +18990,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18817,7 +19003,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -18836,7 +19022,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18848,7 +19034,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18861,7 +19047,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -18877,7 +19063,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18889,7 +19075,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18902,7 +19088,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Create) GetObject() *Object {
@@ -18948,7 +19134,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18960,7 +19146,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18973,7 +19159,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *By) GetUser() string {
@@ -19059,7 +19245,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19071,7 +19257,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19084,7 +19270,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Function) GetName() string {
@@ -19220,7 +19406,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19232,7 +19418,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19245,7 +19431,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Parameter) GetName() string {
@@ -19309,7 +19495,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19321,7 +19507,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19334,7 +19520,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Update) GetKind() Kind {
@@ -19463,7 +19649,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19475,7 +19661,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19488,7 +19674,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -19539,7 +19725,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19551,7 +19737,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19564,7 +19750,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -19599,7 +19785,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19611,7 +19797,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19624,7 +19810,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -19658,7 +19844,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19670,7 +19856,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19683,7 +19869,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -19752,7 +19938,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19764,7 +19950,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19777,7 +19963,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -19846,7 +20032,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19858,7 +20044,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19871,7 +20057,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -19931,7 +20117,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19943,7 +20129,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19956,7 +20142,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -20007,7 +20193,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20019,7 +20205,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20032,7 +20218,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -20074,7 +20260,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20086,7 +20272,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20099,7 +20285,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -20129,7 +20315,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20141,7 +20327,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20154,7 +20340,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -20200,7 +20386,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20212,7 +20398,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20225,7 +20411,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -20280,7 +20466,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20292,7 +20478,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20305,7 +20491,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -20327,7 +20513,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20339,7 +20525,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20352,7 +20538,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -20386,7 +20572,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20398,7 +20584,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20411,7 +20597,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -20432,7 +20618,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20444,7 +20630,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20457,7 +20643,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -20494,7 +20680,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20506,7 +20692,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20519,7 +20705,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -20554,7 +20740,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20566,7 +20752,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20579,7 +20765,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -20608,7 +20794,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20620,7 +20806,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20633,7 +20819,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -20661,7 +20847,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20673,7 +20859,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20686,7 +20872,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Point) GetX() int32 {
@@ -20718,7 +20904,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20730,7 +20916,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20743,7 +20929,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -20824,7 +21010,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20836,7 +21022,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20849,7 +21035,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Report) GetNode() string {
@@ -20915,7 +21101,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20927,7 +21113,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20940,7 +21126,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -21048,7 +21234,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21060,7 +21246,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21073,7 +21259,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -21122,7 +21308,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21134,7 +21320,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21147,7 +21333,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -21168,7 +21354,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21180,7 +21366,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21193,7 +21379,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -21214,7 +21400,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21226,7 +21412,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21239,7 +21425,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -21259,7 +21445,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21271,7 +21457,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21284,7 +21470,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -21308,7 +21494,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21320,7 +21506,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21333,7 +21519,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Replica) GetNode() string {
@@ -21384,7 +21570,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21396,7 +21582,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21409,7 +21595,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -21476,7 +21662,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21488,7 +21674,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21501,7 +21687,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -21613,7 +21799,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21625,7 +21811,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21638,7 +21824,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Location) GetPath() string {
@@ -21692,7 +21878,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21704,7 +21890,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21717,7 +21903,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -21898,7 +22084,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21910,7 +22096,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21923,7 +22109,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -21943,7 +22129,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21955,7 +22141,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21968,7 +22154,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -21994,7 +22180,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22006,7 +22192,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22019,7 +22205,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -22090,7 +22276,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22102,7 +22288,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22115,7 +22301,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -22157,7 +22343,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22169,7 +22355,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22182,7 +22368,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -22211,7 +22397,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22223,7 +22409,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22236,7 +22422,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Completed) GetStale() bool {
@@ -22280,7 +22466,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22292,7 +22478,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22305,7 +22491,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -22360,7 +22546,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22372,7 +22558,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22385,7 +22571,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -22488,7 +22674,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22500,7 +22686,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22513,7 +22699,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Start) GetSession() string {
@@ -22825,7 +23011,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22837,7 +23023,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22850,7 +23036,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{234}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -22902,7 +23088,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22914,7 +23100,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22927,7 +23113,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{235}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Abort) GetSession() string {
@@ -22979,7 +23165,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22991,7 +23177,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23004,7 +23190,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{236}
+	return file_messages_commands_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -23060,7 +23246,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23072,7 +23258,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23085,7 +23271,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{237}
+	return file_messages_commands_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -23163,7 +23349,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23175,7 +23361,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23188,7 +23374,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{238}
+	return file_messages_commands_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -23235,7 +23421,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23247,7 +23433,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23260,7 +23446,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{239}
+	return file_messages_commands_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -23300,7 +23486,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23312,7 +23498,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23325,7 +23511,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{240}
+	return file_messages_commands_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -23346,7 +23532,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23358,7 +23544,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23371,7 +23557,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{241}
+	return file_messages_commands_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -23399,7 +23585,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23411,7 +23597,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23424,7 +23610,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{242}
+	return file_messages_commands_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -23454,7 +23640,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23466,7 +23652,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23479,7 +23665,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{243}
+	return file_messages_commands_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -23511,7 +23697,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23523,7 +23709,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23536,7 +23722,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{244}
+	return file_messages_commands_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *MapInfo) GetName() string {
@@ -23583,7 +23769,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23595,7 +23781,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23608,7 +23794,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{245}
+	return file_messages_commands_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *MapRange) GetMap() string {
@@ -23673,7 +23859,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23685,7 +23871,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23698,7 +23884,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{246}
+	return file_messages_commands_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -23725,7 +23911,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23737,7 +23923,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23750,7 +23936,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{247}
+	return file_messages_commands_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -23770,7 +23956,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23782,7 +23968,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23795,7 +23981,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{248}
+	return file_messages_commands_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -23815,7 +24001,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23827,7 +24013,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23840,7 +24026,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{249}
+	return file_messages_commands_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -23859,7 +24045,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23871,7 +24057,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23884,7 +24070,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{250}
+	return file_messages_commands_proto_rawDescGZIP(), []int{251}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -23897,7 +24083,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23909,7 +24095,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23922,7 +24108,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{251}
+	return file_messages_commands_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -23951,7 +24137,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23963,7 +24149,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23976,7 +24162,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{252}
+	return file_messages_commands_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -24034,7 +24220,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24046,7 +24232,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24059,7 +24245,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{253}
+	return file_messages_commands_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *AppSocket) GetName() string {
@@ -24093,7 +24279,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24105,7 +24291,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24118,7 +24304,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{254}
+	return file_messages_commands_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -24162,7 +24348,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24174,7 +24360,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24187,7 +24373,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{255}
+	return file_messages_commands_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -24236,7 +24422,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24248,7 +24434,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24261,7 +24447,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{256}
+	return file_messages_commands_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -24338,7 +24524,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24350,7 +24536,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24363,7 +24549,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{257}
+	return file_messages_commands_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -24392,7 +24578,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24404,7 +24590,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24417,7 +24603,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{258}
+	return file_messages_commands_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -24437,7 +24623,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24449,7 +24635,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24462,7 +24648,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{259}
+	return file_messages_commands_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -24485,7 +24671,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[260]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24497,7 +24683,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[260]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24510,7 +24696,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{260}
+	return file_messages_commands_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -24553,7 +24739,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[261]
+	mi := &file_messages_commands_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24565,7 +24751,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[261]
+	mi := &file_messages_commands_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24578,7 +24764,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{261}
+	return file_messages_commands_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -24978,18 +25164,22 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05qtype\x18\x03 \x01(\tR\x05qtype\x120\n" +
-	"\tretention\x18\x05 \x01(\v2\x12.flow.v1.RetentionR\tretention:\f\x8a\xb5\x18\b\b\x10\x10\x01\x18\x00 \x01J\x04\b\x04\x10\x05\"m\n" +
+	"\tretention\x18\x05 \x01(\v2\x12.flow.v1.RetentionR\tretention:\f\x8a\xb5\x18\b\b\x10\x10\x01\x18\x00 \x01J\x04\b\x04\x10\x05\"\x9b\x01\n" +
 	"\aBinding\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\rR\tpartition\x12\x18\n" +
-	"\apattern\x18\x04 \x01(\tR\apattern\"j\n" +
+	"\apattern\x18\x04 \x01(\tR\apattern\x12\x16\n" +
+	"\x06owners\x18\x05 \x03(\rR\x06owners\x12\x14\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\"\xac\x01\n" +
 	"\x04Bind\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12*\n" +
 	"\abinding\x18\x02 \x01(\v2\x10.flow.v1.BindingR\abinding\x12\x12\n" +
-	"\x04gone\x18\x03 \x01(\bR\x04gone:\f\x8a\xb5\x18\b\b\x18\x10\x01\x18\x00 \x01\"1\n" +
+	"\x04gone\x18\x03 \x01(\bR\x04gone\x12&\n" +
+	"\x05bound\x18\x04 \x03(\v2\x10.flow.v1.BindingR\x05bound\x12\x18\n" +
+	"\aunbound\x18\x05 \x03(\tR\aunbound:\f\x8a\xb5\x18\b\b\x18\x10\x01\x18\x00 \x01\"1\n" +
 	"\vRemoveQueue\x12\x14\n" +
-	"\x05queue\x18\x01 \x01(\tR\x05queue:\f\x8a\xb5\x18\b\b\x11\x10\x01\x18\x00 \x01\"\xa0\x02\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue:\f\x8a\xb5\x18\b\b\x11\x10\x01\x18\x00 \x01\"\x93\x03\n" +
 	"\aPublish\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05queue\x18\x02 \x01(\tR\x05queue\x12\x1f\n" +
@@ -25000,18 +25190,27 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05owner\x18\x06 \x01(\tR\x05owner\x12\x1a\n" +
 	"\bpriority\x18\a \x01(\x05R\bpriority\x12\x14\n" +
 	"\x05trace\x18F \x01(\fR\x05trace\x12,\n" +
-	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags:\f\x8a\xb5\x18\b\b\x12\x10\x01\x18\x01 \x01\"i\n" +
+	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\x12\x1a\n" +
+	"\btracking\x18\b \x01(\fR\btracking\x12\x16\n" +
+	"\x06parent\x18\t \x01(\fR\x06parent\x12\x1a\n" +
+	"\boptional\x18\n" +
+	" \x01(\bR\boptional\x12!\n" +
+	"\fcommitted_to\x18\v \x01(\tR\vcommittedTo:\f\x8a\xb5\x18\b\b\x12\x10\x01\x18\x01 \x01\"i\n" +
 	"\x06FanOut\x12*\n" +
 	"\apublish\x18\x01 \x01(\v2\x10.flow.v1.PublishR\apublish\x12%\n" +
-	"\x06copies\x18\x02 \x03(\v2\r.flow.v1.CopyR\x06copies:\f\x8a\xb5\x18\b\b\x13\x10\x01\x18\x00 \x01\"B\n" +
+	"\x06copies\x18\x02 \x03(\v2\r.flow.v1.CopyR\x06copies:\f\x8a\xb5\x18\b\b\x13\x10\x01\x18\x00 \x01\"\x89\x01\n" +
 	"\x04Copy\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"a\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x1e\n" +
+	"\bactor_id\x18\x04 \x01(\tH\x00R\aactorId\x88\x01\x01\x12\x18\n" +
+	"\aproblem\x18\x05 \x01(\tR\aproblemB\v\n" +
+	"\t_actor_id\"\x8a\x01\n" +
 	"\vRedriveDead\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids\x12\x14\n" +
 	"\x05owner\x18\x02 \x01(\tR\x05owner\x12\x1c\n" +
-	"\tsuccessor\x18\x03 \x01(\tR\tsuccessor:\f\x8a\xb5\x18\b\b\x15\x10\x01\x18\x00 \x01\"@\n" +
+	"\tsuccessor\x18\x03 \x01(\tR\tsuccessor\x12'\n" +
+	"\x0ftopic_partition\x18\x14 \x01(\rR\x0etopicPartition:\f\x8a\xb5\x18\b\b\x15\x10\x01\x18\x00 \x01\"@\n" +
 	"\bDropDead\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids\x12\x14\n" +
 	"\x05rerun\x18\n" +
@@ -25381,7 +25580,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\x8f\v\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xbc\v\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -25433,14 +25632,18 @@ const file_messages_commands_proto_rawDesc = "" +
 	"latest_key\x18\x8f\a \x01(\x03R\tlatestKey\x12\x19\n" +
 	"\awebhook\x18\xb3\a \x01(\bR\awebhook\x12!\n" +
 	"\fgate_at_home\x18\xb4\a \x01(\bR\n" +
-	"gateAtHome:\f\x8a\xb5\x18\b\b\n" +
+	"gateAtHome\x12+\n" +
+	"\x06topics\x18\xc4\a \x03(\v2\x12.flow.v1.TopicHomeR\x06topics:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
 	"_timelimitB\v\n" +
-	"\t_deadline\"\x81\x01\n" +
+	"\t_deadline\"?\n" +
+	"\tTopicHome\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\rR\tpartition\"\x81\x01\n" +
 	"\x05Route\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\rR\n" +
@@ -25734,7 +25937,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\acommand\x18\x02 \x01(\fR\acommand\"<\n" +
 	"\tDelivered\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\rR\x02to\x12\x10\n" +
-	"\x03seq\x18\x02 \x01(\x04R\x03seq:\r\x8a\xb5\x18\t\b\xc9\x01\x10\x03\x18\x00 \x01\"\xda\x02\n" +
+	"\x03seq\x18\x02 \x01(\x04R\x03seq:\r\x8a\xb5\x18\t\b\xc9\x01\x10\x03\x18\x00 \x01\"\xf9\x02\n" +
 	"\bKeyRules\x12\x10\n" +
 	"\x03per\x18\x01 \x01(\tR\x03per\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\rR\bposition\x12$\n" +
@@ -25748,7 +25951,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bdebounce\x18\b \x01(\x03R\bdebounce\x12\x19\n" +
 	"\bmax_wait\x18\t \x01(\x03R\amaxWait\x12\x14\n" +
 	"\x05cache\x18\n" +
-	" \x01(\x03R\x05cache\x12\x14\n" +
+	" \x01(\x03R\x05cache\x12\x1d\n" +
+	"\n" +
+	"of_message\x18\x1b \x01(\bR\tofMessage\x12\x14\n" +
 	"\x05batch\x18\" \x01(\rR\x05batch\x12\x1c\n" +
 	"\tparameter\x18# \x01(\tR\tparameterB\x0e\n" +
 	"\f_default_key\"\xdd\x01\n" +
@@ -25956,7 +26161,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05after\x18\x02 \x01(\x03R\x05after\x12\x14\n" +
 	"\x05every\x18\x03 \x01(\x03R\x05every\x12\x16\n" +
 	"\x06cancel\x18\x04 \x01(\bR\x06cancel\x12\x19\n" +
-	"\brun_tags\x18\r \x03(\tR\arunTags\"\xde\x06\n" +
+	"\brun_tags\x18\r \x03(\tR\arunTags\"\xa9\a\n" +
 	"\aRequest\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.flow.v1.RequestKindR\x04kind\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\rR\x06number\x12\x16\n" +
@@ -25989,7 +26194,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04call\x18\x1e \x01(\fR\x04call\x12\x1a\n" +
 	"\brun_tags\x18\xd0\x05 \x03(\tR\arunTags\x12\x17\n" +
 	"\x06shards\x18\x8e\a \x01(\fR\x06shards\x12\x15\n" +
-	"\x05match\x18\x98\a \x01(\tR\x05matchB\n" +
+	"\x05match\x18\x98\a \x01(\tR\x05match\x12&\n" +
+	"\vrouting_key\x18\xa9\a \x01(\tB\x04\xa8\xb5\x18\x10R\n" +
+	"routingKey\x12!\n" +
+	"\boptional\x18\xaa\a \x01(\bB\x04\xa8\xb5\x18\x10R\boptionalB\n" +
 	"\n" +
 	"\b_refusal\"\xbc\x03\n" +
 	"\bSendCall\x12$\n" +
@@ -26852,7 +27060,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"BAD_RESULT\x10\x06\x12\r\n" +
 	"\tSUSPENDED\x10\a\x12\v\n" +
 	"\aSTALLED\x10\b\x12\x12\n" +
-	"\x0eTURN_CANCELLED\x10\t*\x9b\x01\n" +
+	"\x0eTURN_CANCELLED\x10\t*\xb0\x01\n" +
 	"\vRequestKind\x12\x10\n" +
 	"\fREQUEST_CALL\x10\x00\x12\x14\n" +
 	"\x10REQUEST_WORKFLOW\x10\x01\x12\x12\n" +
@@ -26860,7 +27068,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\fREQUEST_STEP\x10\x03\x12\x12\n" +
 	"\x0eREQUEST_ANSWER\x10\x04\x12\x0f\n" +
 	"\vREQUEST_ASK\x10\x05\x12\x19\n" +
-	"\x15REQUEST_ANSWER_SOCKET\x10\x06*A\n" +
+	"\x15REQUEST_ANSWER_SOCKET\x10\x06\x12\x13\n" +
+	"\x0fREQUEST_PUBLISH\x10\a*A\n" +
 	"\tInputKind\x12\x11\n" +
 	"\rINPUT_OUTCOME\x10\x00\x12\x0f\n" +
 	"\vINPUT_EVENT\x10\x01\x12\x10\n" +
@@ -26894,7 +27103,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bINTERNAL\x10\b\x12\f\n" +
 	"\bDEADLINE\x10\t\x12\b\n" +
 	"\x04GONE\x10\n" +
-	"*\xae\x02\n" +
+	"*\xc1\x02\n" +
 	"\tErrorCode\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10UPGRADE_REQUIRED\x10\x01\x12\x10\n" +
@@ -26910,7 +27119,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x0fUNREADABLE_PATH\x10\x1e\x12\x0e\n" +
 	"\n" +
 	"SHARD_LOST\x10+\x12\x15\n" +
-	"\x11KEY_IN_LOST_SHARD\x10,*>\n" +
+	"\x11KEY_IN_LOST_SHARD\x10,\x12\x11\n" +
+	"\rNO_SUBSCRIBER\x10/*>\n" +
 	"\x05Again\x12\r\n" +
 	"\tAGAIN_NOT\x10\x00\x12\x12\n" +
 	"\x0eAGAIN_REPEATED\x10\x01\x12\x12\n" +
@@ -26938,7 +27148,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 263)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 264)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),              // 0: flow.v1.CallState
 	(Hold)(0),                   // 1: flow.v1.Hold
@@ -27032,210 +27242,211 @@ var file_messages_commands_proto_goTypes = []any{
 	(*StoreCode)(nil),           // 89: flow.v1.StoreCode
 	(*PruneCode)(nil),           // 90: flow.v1.PruneCode
 	(*ConfigureSocket)(nil),     // 91: flow.v1.ConfigureSocket
-	(*Route)(nil),               // 92: flow.v1.Route
-	(*ConfigureClass)(nil),      // 93: flow.v1.ConfigureClass
-	(*MoveActors)(nil),          // 94: flow.v1.MoveActors
-	(*MovedActor)(nil),          // 95: flow.v1.MovedActor
-	(*MovedKey)(nil),            // 96: flow.v1.MovedKey
-	(*LeftCalls)(nil),           // 97: flow.v1.LeftCalls
-	(*FreedPermit)(nil),         // 98: flow.v1.FreedPermit
-	(*MovedFeed)(nil),           // 99: flow.v1.MovedFeed
-	(*Stay)(nil),                // 100: flow.v1.Stay
-	(*SetLowSpace)(nil),         // 101: flow.v1.SetLowSpace
-	(*FindCycle)(nil),           // 102: flow.v1.FindCycle
-	(*Waiter)(nil),              // 103: flow.v1.Waiter
-	(*WantActor)(nil),           // 104: flow.v1.WantActor
-	(*FinishMove)(nil),          // 105: flow.v1.FinishMove
-	(*Schedule)(nil),            // 106: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 107: flow.v1.ScheduleState
-	(*TickPeriod)(nil),          // 108: flow.v1.TickPeriod
-	(*Leap)(nil),                // 109: flow.v1.Leap
-	(*FireSchedule)(nil),        // 110: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 111: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 112: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 113: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 114: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 115: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 116: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 117: flow.v1.Backfill
-	(*Ticked)(nil),              // 118: flow.v1.Ticked
-	(*Retention)(nil),           // 119: flow.v1.Retention
-	(*PlugTo)(nil),              // 120: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 121: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 122: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 123: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 124: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 125: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 126: flow.v1.Ingest
-	(*IngestItem)(nil),          // 127: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 128: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 129: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 130: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 131: flow.v1.Deliver
-	(*Parcel)(nil),              // 132: flow.v1.Parcel
-	(*Delivered)(nil),           // 133: flow.v1.Delivered
-	(*KeyRules)(nil),            // 134: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 135: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 136: flow.v1.SetState
-	(*RewriteActors)(nil),       // 137: flow.v1.RewriteActors
-	(*DeclaredIndex)(nil),       // 138: flow.v1.DeclaredIndex
-	(*IndexLoader)(nil),         // 139: flow.v1.IndexLoader
-	(*ConfigureIndexes)(nil),    // 140: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 141: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 142: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 143: flow.v1.ConfigureLimits
-	(*ChangePlaces)(nil),        // 144: flow.v1.ChangePlaces
-	(*PlaceChange)(nil),         // 145: flow.v1.PlaceChange
-	(*PlaceCaller)(nil),         // 146: flow.v1.PlaceCaller
-	(*StandIn)(nil),             // 147: flow.v1.StandIn
-	(*PlaceCost)(nil),           // 148: flow.v1.PlaceCost
-	(*PlacePause)(nil),          // 149: flow.v1.PlacePause
-	(*GrantPlaces)(nil),         // 150: flow.v1.GrantPlaces
-	(*PlaceGrant)(nil),          // 151: flow.v1.PlaceGrant
-	(*OverrideLimit)(nil),       // 152: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 153: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 154: flow.v1.RemoveClass
-	(*Changes)(nil),             // 155: flow.v1.Changes
-	(*AskReply)(nil),            // 156: flow.v1.AskReply
-	(*JournalRef)(nil),          // 157: flow.v1.JournalRef
-	(*Reminder)(nil),            // 158: flow.v1.Reminder
-	(*Request)(nil),             // 159: flow.v1.Request
-	(*SendCall)(nil),            // 160: flow.v1.SendCall
-	(*AppendItems)(nil),         // 161: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 162: flow.v1.TurnInput
-	(*Turn)(nil),                // 163: flow.v1.Turn
-	(*TurnStart)(nil),           // 164: flow.v1.TurnStart
-	(*StepStart)(nil),           // 165: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 166: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 167: flow.v1.Orphan
-	(*RerunCall)(nil),           // 168: flow.v1.RerunCall
-	(*Repetition)(nil),          // 169: flow.v1.Repetition
-	(*CopiedHead)(nil),          // 170: flow.v1.CopiedHead
-	(*CopiedRecorder)(nil),      // 171: flow.v1.CopiedRecorder
-	(*CopiedEntry)(nil),         // 172: flow.v1.CopiedEntry
-	(*CopiedPosition)(nil),      // 173: flow.v1.CopiedPosition
-	(*JournalPiece)(nil),        // 174: flow.v1.JournalPiece
-	(*SetHeir)(nil),             // 175: flow.v1.SetHeir
-	(*RewindCall)(nil),          // 176: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 177: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 178: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 179: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 180: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 181: flow.v1.RetryNow
-	(*Resolution)(nil),          // 182: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 183: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 184: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 185: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 186: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 187: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 188: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 189: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 190: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 191: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 192: flow.v1.Found
-	(*NodeInfo)(nil),            // 193: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 194: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 195: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 196: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 197: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 198: flow.v1.EndRepair
-	(*SetForming)(nil),          // 199: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 200: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 201: flow.v1.Rebalance
-	(*Create)(nil),              // 202: flow.v1.Create
-	(*By)(nil),                  // 203: flow.v1.By
-	(*Function)(nil),            // 204: flow.v1.Function
-	(*Parameter)(nil),           // 205: flow.v1.Parameter
-	(*Update)(nil),              // 206: flow.v1.Update
-	(*Delete)(nil),              // 207: flow.v1.Delete
-	(*StoreCommit)(nil),         // 208: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 209: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 210: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 211: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 212: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 213: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 214: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 215: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 216: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 217: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 218: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 219: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 220: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 221: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 222: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 223: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 224: flow.v1.SocketPlace
-	(*Point)(nil),               // 225: flow.v1.Point
-	(*ModelChange)(nil),         // 226: flow.v1.ModelChange
-	(*Report)(nil),              // 227: flow.v1.Report
-	(*DeploymentReport)(nil),    // 228: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 229: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 230: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 231: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 232: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 233: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 234: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 235: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 236: flow.v1.ErrorInfo
-	(*Location)(nil),            // 237: flow.v1.Location
-	(*Reply)(nil),               // 238: flow.v1.Reply
-	(*Replies)(nil),             // 239: flow.v1.Replies
-	(*ChunkPut)(nil),            // 240: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 241: flow.v1.Enqueued
-	(*Changed)(nil),             // 242: flow.v1.Changed
-	(*Deliveries)(nil),          // 243: flow.v1.Deliveries
-	(*Completed)(nil),           // 244: flow.v1.Completed
-	(*CallReply)(nil),           // 245: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 246: flow.v1.DeadLetter
-	(*Start)(nil),               // 247: flow.v1.Start
-	(*Spacing)(nil),             // 248: flow.v1.Spacing
-	(*Abort)(nil),               // 249: flow.v1.Abort
-	(*ImportActors)(nil),        // 250: flow.v1.ImportActors
-	(*ActorData)(nil),           // 251: flow.v1.ActorData
-	(*DueReminder)(nil),         // 252: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 253: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 254: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 255: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 256: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 257: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 258: flow.v1.MapInfo
-	(*MapRange)(nil),            // 259: flow.v1.MapRange
-	(*MapPage)(nil),             // 260: flow.v1.MapPage
-	(*Notified)(nil),            // 261: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 262: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 263: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 264: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 265: flow.v1.Ended
-	(*Manifest)(nil),            // 266: flow.v1.Manifest
-	(*AppSocket)(nil),           // 267: flow.v1.AppSocket
-	(*Progress)(nil),            // 268: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 269: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 270: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 271: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 272: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 273: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 274: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 275: flow.v1.LeaseBlobs
-	nil,                         // 276: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 277: flow.v1.FunctionKind
-	(*Code)(nil),                // 278: flow.v1.Code
-	(*ExternalCode)(nil),        // 279: flow.v1.ExternalCode
-	(*Object)(nil),              // 280: flow.v1.Object
-	(*Setting)(nil),             // 281: flow.v1.Setting
-	(*Webhook)(nil),             // 282: flow.v1.Webhook
-	(ArgumentKind)(0),           // 283: flow.v1.ArgumentKind
-	(Kind)(0),                   // 284: flow.v1.Kind
-	(*StoredCommit)(nil),        // 285: flow.v1.StoredCommit
-	(*Socket)(nil),              // 286: flow.v1.Socket
-	(*BuildProblem)(nil),        // 287: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 288: flow.v1.BackupStatus
+	(*TopicHome)(nil),           // 92: flow.v1.TopicHome
+	(*Route)(nil),               // 93: flow.v1.Route
+	(*ConfigureClass)(nil),      // 94: flow.v1.ConfigureClass
+	(*MoveActors)(nil),          // 95: flow.v1.MoveActors
+	(*MovedActor)(nil),          // 96: flow.v1.MovedActor
+	(*MovedKey)(nil),            // 97: flow.v1.MovedKey
+	(*LeftCalls)(nil),           // 98: flow.v1.LeftCalls
+	(*FreedPermit)(nil),         // 99: flow.v1.FreedPermit
+	(*MovedFeed)(nil),           // 100: flow.v1.MovedFeed
+	(*Stay)(nil),                // 101: flow.v1.Stay
+	(*SetLowSpace)(nil),         // 102: flow.v1.SetLowSpace
+	(*FindCycle)(nil),           // 103: flow.v1.FindCycle
+	(*Waiter)(nil),              // 104: flow.v1.Waiter
+	(*WantActor)(nil),           // 105: flow.v1.WantActor
+	(*FinishMove)(nil),          // 106: flow.v1.FinishMove
+	(*Schedule)(nil),            // 107: flow.v1.Schedule
+	(*ScheduleState)(nil),       // 108: flow.v1.ScheduleState
+	(*TickPeriod)(nil),          // 109: flow.v1.TickPeriod
+	(*Leap)(nil),                // 110: flow.v1.Leap
+	(*FireSchedule)(nil),        // 111: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),       // 112: flow.v1.NamedSchedule
+	(*TickCall)(nil),            // 113: flow.v1.TickCall
+	(*ChangeSchedule)(nil),      // 114: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),       // 115: flow.v1.FireSchedules
+	(*NamedTick)(nil),           // 116: flow.v1.NamedTick
+	(*TransferSchedules)(nil),   // 117: flow.v1.TransferSchedules
+	(*Backfill)(nil),            // 118: flow.v1.Backfill
+	(*Ticked)(nil),              // 119: flow.v1.Ticked
+	(*Retention)(nil),           // 120: flow.v1.Retention
+	(*PlugTo)(nil),              // 121: flow.v1.PlugTo
+	(*PlugFrom)(nil),            // 122: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),        // 123: flow.v1.RemoveSocket
+	(*MoveSink)(nil),            // 124: flow.v1.MoveSink
+	(*SinkMove)(nil),            // 125: flow.v1.SinkMove
+	(*RemoveSink)(nil),          // 126: flow.v1.RemoveSink
+	(*Ingest)(nil),              // 127: flow.v1.Ingest
+	(*IngestItem)(nil),          // 128: flow.v1.IngestItem
+	(*ForwardIngested)(nil),     // 129: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),        // 130: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),     // 131: flow.v1.RemoveProcessor
+	(*Deliver)(nil),             // 132: flow.v1.Deliver
+	(*Parcel)(nil),              // 133: flow.v1.Parcel
+	(*Delivered)(nil),           // 134: flow.v1.Delivered
+	(*KeyRules)(nil),            // 135: flow.v1.KeyRules
+	(*ConfigureKey)(nil),        // 136: flow.v1.ConfigureKey
+	(*SetState)(nil),            // 137: flow.v1.SetState
+	(*RewriteActors)(nil),       // 138: flow.v1.RewriteActors
+	(*DeclaredIndex)(nil),       // 139: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),         // 140: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),    // 141: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),        // 142: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),       // 143: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),     // 144: flow.v1.ConfigureLimits
+	(*ChangePlaces)(nil),        // 145: flow.v1.ChangePlaces
+	(*PlaceChange)(nil),         // 146: flow.v1.PlaceChange
+	(*PlaceCaller)(nil),         // 147: flow.v1.PlaceCaller
+	(*StandIn)(nil),             // 148: flow.v1.StandIn
+	(*PlaceCost)(nil),           // 149: flow.v1.PlaceCost
+	(*PlacePause)(nil),          // 150: flow.v1.PlacePause
+	(*GrantPlaces)(nil),         // 151: flow.v1.GrantPlaces
+	(*PlaceGrant)(nil),          // 152: flow.v1.PlaceGrant
+	(*OverrideLimit)(nil),       // 153: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),         // 154: flow.v1.PruneLimits
+	(*RemoveClass)(nil),         // 155: flow.v1.RemoveClass
+	(*Changes)(nil),             // 156: flow.v1.Changes
+	(*AskReply)(nil),            // 157: flow.v1.AskReply
+	(*JournalRef)(nil),          // 158: flow.v1.JournalRef
+	(*Reminder)(nil),            // 159: flow.v1.Reminder
+	(*Request)(nil),             // 160: flow.v1.Request
+	(*SendCall)(nil),            // 161: flow.v1.SendCall
+	(*AppendItems)(nil),         // 162: flow.v1.AppendItems
+	(*TurnInput)(nil),           // 163: flow.v1.TurnInput
+	(*Turn)(nil),                // 164: flow.v1.Turn
+	(*TurnStart)(nil),           // 165: flow.v1.TurnStart
+	(*StepStart)(nil),           // 166: flow.v1.StepStart
+	(*TurnOffer)(nil),           // 167: flow.v1.TurnOffer
+	(*Orphan)(nil),              // 168: flow.v1.Orphan
+	(*RerunCall)(nil),           // 169: flow.v1.RerunCall
+	(*Repetition)(nil),          // 170: flow.v1.Repetition
+	(*CopiedHead)(nil),          // 171: flow.v1.CopiedHead
+	(*CopiedRecorder)(nil),      // 172: flow.v1.CopiedRecorder
+	(*CopiedEntry)(nil),         // 173: flow.v1.CopiedEntry
+	(*CopiedPosition)(nil),      // 174: flow.v1.CopiedPosition
+	(*JournalPiece)(nil),        // 175: flow.v1.JournalPiece
+	(*SetHeir)(nil),             // 176: flow.v1.SetHeir
+	(*RewindCall)(nil),          // 177: flow.v1.RewindCall
+	(*RewindPlan)(nil),          // 178: flow.v1.RewindPlan
+	(*RepairCall)(nil),          // 179: flow.v1.RepairCall
+	(*ChildCommit)(nil),         // 180: flow.v1.ChildCommit
+	(*RepairedCall)(nil),        // 181: flow.v1.RepairedCall
+	(*RetryNow)(nil),            // 182: flow.v1.RetryNow
+	(*Resolution)(nil),          // 183: flow.v1.Resolution
+	(*EraseCalls)(nil),          // 184: flow.v1.EraseCalls
+	(*EraseActor)(nil),          // 185: flow.v1.EraseActor
+	(*EraseRemains)(nil),        // 186: flow.v1.EraseRemains
+	(*BeginErasure)(nil),        // 187: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),        // 188: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),       // 189: flow.v1.FinishErasure
+	(*RequestPurge)(nil),        // 190: flow.v1.RequestPurge
+	(*RecordPurge)(nil),         // 191: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil), // 192: flow.v1.RecordErasureBackup
+	(*Found)(nil),               // 193: flow.v1.Found
+	(*NodeInfo)(nil),            // 194: flow.v1.NodeInfo
+	(*NodeUp)(nil),              // 195: flow.v1.NodeUp
+	(*NodeDown)(nil),            // 196: flow.v1.NodeDown
+	(*NodeLinks)(nil),           // 197: flow.v1.NodeLinks
+	(*BeginRepair)(nil),         // 198: flow.v1.BeginRepair
+	(*EndRepair)(nil),           // 199: flow.v1.EndRepair
+	(*SetForming)(nil),          // 200: flow.v1.SetForming
+	(*NodeRemove)(nil),          // 201: flow.v1.NodeRemove
+	(*Rebalance)(nil),           // 202: flow.v1.Rebalance
+	(*Create)(nil),              // 203: flow.v1.Create
+	(*By)(nil),                  // 204: flow.v1.By
+	(*Function)(nil),            // 205: flow.v1.Function
+	(*Parameter)(nil),           // 206: flow.v1.Parameter
+	(*Update)(nil),              // 207: flow.v1.Update
+	(*Delete)(nil),              // 208: flow.v1.Delete
+	(*StoreCommit)(nil),         // 209: flow.v1.StoreCommit
+	(*DropRepository)(nil),      // 210: flow.v1.DropRepository
+	(*RecordLogin)(nil),         // 211: flow.v1.RecordLogin
+	(*RecordEdit)(nil),          // 212: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),      // 213: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),         // 214: flow.v1.ValuePeriod
+	(*ValueChange)(nil),         // 215: flow.v1.ValueChange
+	(*StagedSettings)(nil),      // 216: flow.v1.StagedSettings
+	(*Rollback)(nil),            // 217: flow.v1.Rollback
+	(*ExpectSocket)(nil),        // 218: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),      // 219: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),        // 220: flow.v1.DecideCanary
+	(*SetTargets)(nil),          // 221: flow.v1.SetTargets
+	(*SlotTarget)(nil),          // 222: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),        // 223: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),        // 224: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),         // 225: flow.v1.SocketPlace
+	(*Point)(nil),               // 226: flow.v1.Point
+	(*ModelChange)(nil),         // 227: flow.v1.ModelChange
+	(*Report)(nil),              // 228: flow.v1.Report
+	(*DeploymentReport)(nil),    // 229: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),          // 230: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),   // 231: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),   // 232: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),        // 233: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),     // 234: flow.v1.SetFeatureLevel
+	(*Replica)(nil),             // 235: flow.v1.Replica
+	(*GroupPlacement)(nil),      // 236: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),           // 237: flow.v1.ErrorInfo
+	(*Location)(nil),            // 238: flow.v1.Location
+	(*Reply)(nil),               // 239: flow.v1.Reply
+	(*Replies)(nil),             // 240: flow.v1.Replies
+	(*ChunkPut)(nil),            // 241: flow.v1.ChunkPut
+	(*Enqueued)(nil),            // 242: flow.v1.Enqueued
+	(*Changed)(nil),             // 243: flow.v1.Changed
+	(*Deliveries)(nil),          // 244: flow.v1.Deliveries
+	(*Completed)(nil),           // 245: flow.v1.Completed
+	(*CallReply)(nil),           // 246: flow.v1.CallReply
+	(*DeadLetter)(nil),          // 247: flow.v1.DeadLetter
+	(*Start)(nil),               // 248: flow.v1.Start
+	(*Spacing)(nil),             // 249: flow.v1.Spacing
+	(*Abort)(nil),               // 250: flow.v1.Abort
+	(*ImportActors)(nil),        // 251: flow.v1.ImportActors
+	(*ActorData)(nil),           // 252: flow.v1.ActorData
+	(*DueReminder)(nil),         // 253: flow.v1.DueReminder
+	(*ImportResult)(nil),        // 254: flow.v1.ImportResult
+	(*ImportResults)(nil),       // 255: flow.v1.ImportResults
+	(*ImportCounts)(nil),        // 256: flow.v1.ImportCounts
+	(*MapWrites)(nil),           // 257: flow.v1.MapWrites
+	(*MapEntry)(nil),            // 258: flow.v1.MapEntry
+	(*MapInfo)(nil),             // 259: flow.v1.MapInfo
+	(*MapRange)(nil),            // 260: flow.v1.MapRange
+	(*MapPage)(nil),             // 261: flow.v1.MapPage
+	(*Notified)(nil),            // 262: flow.v1.Notified
+	(*ItemsAdded)(nil),          // 263: flow.v1.ItemsAdded
+	(*Scheduled)(nil),           // 264: flow.v1.Scheduled
+	(*ScheduleDue)(nil),         // 265: flow.v1.ScheduleDue
+	(*Ended)(nil),               // 266: flow.v1.Ended
+	(*Manifest)(nil),            // 267: flow.v1.Manifest
+	(*AppSocket)(nil),           // 268: flow.v1.AppSocket
+	(*Progress)(nil),            // 269: flow.v1.Progress
+	(*BlobPlacement)(nil),       // 270: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),          // 271: flow.v1.BlobRecord
+	(*BlobRecords)(nil),         // 272: flow.v1.BlobRecords
+	(*PutBlobs)(nil),            // 273: flow.v1.PutBlobs
+	(*SealBlobs)(nil),           // 274: flow.v1.SealBlobs
+	(*SetUpload)(nil),           // 275: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),          // 276: flow.v1.LeaseBlobs
+	nil,                         // 277: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),           // 278: flow.v1.FunctionKind
+	(*Code)(nil),                // 279: flow.v1.Code
+	(*ExternalCode)(nil),        // 280: flow.v1.ExternalCode
+	(*Object)(nil),              // 281: flow.v1.Object
+	(*Setting)(nil),             // 282: flow.v1.Setting
+	(*Webhook)(nil),             // 283: flow.v1.Webhook
+	(ArgumentKind)(0),           // 284: flow.v1.ArgumentKind
+	(Kind)(0),                   // 285: flow.v1.Kind
+	(*StoredCommit)(nil),        // 286: flow.v1.StoredCommit
+	(*Socket)(nil),              // 287: flow.v1.Socket
+	(*BuildProblem)(nil),        // 288: flow.v1.BuildProblem
+	(*BackupStatus)(nil),        // 289: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	22,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	277, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	278, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	26,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	21,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
@@ -27243,13 +27454,13 @@ var file_messages_commands_proto_depIdxs = []int32{
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
 	20,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
 	19,  // 11: flow.v1.Call.leased_batch:type_name -> flow.v1.LeasedBatch
-	268, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	269, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	16,  // 13: flow.v1.Call.last_error:type_name -> flow.v1.Failure
 	16,  // 14: flow.v1.Call.error:type_name -> flow.v1.Failure
 	14,  // 15: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
 	27,  // 16: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	47,  // 17: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
-	278, // 18: flow.v1.LeasedBatch.code:type_name -> flow.v1.Code
+	279, // 18: flow.v1.LeasedBatch.code:type_name -> flow.v1.Code
 	26,  // 19: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	25,  // 20: flow.v1.Step.loop:type_name -> flow.v1.Loop
 	24,  // 21: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
@@ -27264,281 +27475,283 @@ var file_messages_commands_proto_depIdxs = []int32{
 	21,  // 30: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
 	0,   // 31: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
 	31,  // 32: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
-	119, // 33: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	120, // 33: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
 	34,  // 34: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	14,  // 35: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	21,  // 36: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
-	37,  // 37: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	39,  // 38: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	14,  // 39: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	3,   // 40: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	14,  // 41: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	26,  // 42: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	44,  // 43: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	45,  // 44: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
-	4,   // 45: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	29,  // 46: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	43,  // 47: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	47,  // 48: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	48,  // 49: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	50,  // 50: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	29,  // 51: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	22,  // 52: flow.v1.Ask.step:type_name -> flow.v1.Step
-	50,  // 53: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	29,  // 54: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
-	119, // 55: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	162, // 56: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
-	29,  // 57: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	243, // 58: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
-	29,  // 59: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	22,  // 60: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	278, // 61: flow.v1.BeginStep.code:type_name -> flow.v1.Code
-	22,  // 62: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 63: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	16,  // 64: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	46,  // 65: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	62,  // 66: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
-	14,  // 67: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	26,  // 68: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	21,  // 69: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	132, // 70: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	5,   // 71: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	72,  // 72: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	6,   // 73: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	16,  // 74: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	15,  // 75: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	155, // 76: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	76,  // 77: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	268, // 78: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	75,  // 79: flow.v1.Complete.members:type_name -> flow.v1.MemberOutcome
-	6,   // 80: flow.v1.MemberOutcome.outcome:type_name -> flow.v1.Outcome
-	16,  // 81: flow.v1.MemberOutcome.failure:type_name -> flow.v1.Failure
-	76,  // 82: flow.v1.MemberOutcome.snooze:type_name -> flow.v1.Snooze
-	74,  // 83: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	278, // 84: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	87,  // 85: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	85,  // 86: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	84,  // 87: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	213, // 88: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
-	86,  // 89: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	86,  // 90: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	278, // 91: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	120, // 92: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	121, // 93: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	205, // 94: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	119, // 95: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	106, // 96: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	277, // 97: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	134, // 98: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	92,  // 99: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
-	134, // 100: flow.v1.Route.key:type_name -> flow.v1.KeyRules
-	92,  // 101: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
-	95,  // 102: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
-	95,  // 103: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
-	95,  // 104: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	95,  // 105: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
-	95,  // 106: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
-	98,  // 107: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
-	251, // 108: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
-	99,  // 109: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
-	96,  // 110: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
-	97,  // 111: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
-	100, // 112: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
-	103, // 113: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
-	106, // 114: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	109, // 115: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	108, // 116: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 117: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	112, // 118: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	108, // 119: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 120: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	111, // 121: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	115, // 122: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	112, // 123: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	111, // 124: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	236, // 125: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	124, // 126: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	127, // 127: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	29,  // 128: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	66,  // 129: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	37,  // 130: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	127, // 131: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	132, // 132: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	139, // 133: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	138, // 134: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	203, // 135: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	142, // 136: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	145, // 137: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
-	147, // 138: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
-	147, // 139: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
-	148, // 140: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
-	149, // 141: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
-	146, // 142: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
-	151, // 143: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
-	20,  // 144: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
-	151, // 145: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
-	20,  // 146: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
-	203, // 147: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	159, // 148: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	158, // 149: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	256, // 150: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	27,  // 151: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 152: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	157, // 153: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	157, // 154: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	157, // 155: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	156, // 156: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	63,  // 157: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	157, // 158: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 159: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 160: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 161: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	26,  // 162: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 163: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	29,  // 164: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	22,  // 165: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	278, // 166: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	169, // 167: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
-	8,   // 168: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 169: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 170: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	162, // 171: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	159, // 172: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	63,  // 173: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	157, // 174: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	27,  // 175: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	163, // 176: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	163, // 177: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	165, // 178: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	277, // 179: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	166, // 180: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	21,  // 181: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	29,  // 182: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	277, // 183: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
-	170, // 184: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
-	278, // 185: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
-	171, // 186: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
-	14,  // 187: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
-	162, // 188: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
-	163, // 189: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
-	162, // 190: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
-	173, // 191: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
-	172, // 192: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
-	179, // 193: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 194: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	177, // 195: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	187, // 196: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	203, // 197: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	193, // 198: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	276, // 199: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	279, // 200: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	279, // 201: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	193, // 202: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	280, // 203: flow.v1.Create.object:type_name -> flow.v1.Object
-	204, // 204: flow.v1.Create.functions:type_name -> flow.v1.Function
-	267, // 205: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	203, // 206: flow.v1.Create.by:type_name -> flow.v1.By
-	205, // 207: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	277, // 208: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	281, // 209: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	282, // 210: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	283, // 211: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	284, // 212: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	280, // 213: flow.v1.Update.object:type_name -> flow.v1.Object
-	204, // 214: flow.v1.Update.functions:type_name -> flow.v1.Function
-	267, // 215: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	203, // 216: flow.v1.Update.by:type_name -> flow.v1.By
-	215, // 217: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	284, // 218: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	203, // 219: flow.v1.Delete.by:type_name -> flow.v1.By
-	285, // 220: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	203, // 221: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	203, // 222: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	203, // 223: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	284, // 224: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	255, // 225: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	203, // 226: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	236, // 227: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	213, // 228: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	204, // 229: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	214, // 230: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	286, // 231: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	286, // 232: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	215, // 233: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	203, // 234: flow.v1.Rollback.by:type_name -> flow.v1.By
-	203, // 235: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	221, // 236: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	226, // 237: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	203, // 238: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	224, // 239: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	225, // 240: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	202, // 241: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	206, // 242: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	207, // 243: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	228, // 244: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	280, // 245: flow.v1.Report.workers:type_name -> flow.v1.Object
-	266, // 246: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	287, // 247: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	266, // 248: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	234, // 249: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	288, // 250: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	234, // 251: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 252: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	237, // 253: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 254: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	236, // 255: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	241, // 256: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	242, // 257: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	244, // 258: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	245, // 259: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	239, // 260: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	240, // 261: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	254, // 262: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	118, // 263: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	271, // 264: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	238, // 265: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 266: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	243, // 267: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	280, // 268: flow.v1.Changed.object:type_name -> flow.v1.Object
-	243, // 269: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	280, // 270: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 271: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 272: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	177, // 273: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	180, // 274: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 275: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 276: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 277: flow.v1.Start.again:type_name -> flow.v1.Again
-	278, // 278: flow.v1.Start.code:type_name -> flow.v1.Code
-	277, // 279: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	164, // 280: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	258, // 281: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	21,  // 282: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	248, // 283: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	214, // 284: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	251, // 285: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	252, // 286: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	256, // 287: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 288: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	253, // 289: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	257, // 290: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	257, // 291: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	107, // 292: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 293: flow.v1.Ended.call:type_name -> flow.v1.Call
-	204, // 294: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	267, // 295: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	266, // 296: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	286, // 297: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	269, // 298: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	269, // 299: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	270, // 300: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	270, // 301: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	270, // 302: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	303, // [303:303] is the sub-list for method output_type
-	303, // [303:303] is the sub-list for method input_type
-	303, // [303:303] is the sub-list for extension type_name
-	303, // [303:303] is the sub-list for extension extendee
-	0,   // [0:303] is the sub-list for field type_name
+	34,  // 35: flow.v1.Bind.bound:type_name -> flow.v1.Binding
+	14,  // 36: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	21,  // 37: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
+	37,  // 38: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	39,  // 39: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	14,  // 40: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	3,   // 41: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	14,  // 42: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	26,  // 43: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	44,  // 44: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	45,  // 45: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	4,   // 46: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
+	29,  // 47: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	43,  // 48: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	47,  // 49: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	48,  // 50: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	50,  // 51: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	29,  // 52: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	22,  // 53: flow.v1.Ask.step:type_name -> flow.v1.Step
+	50,  // 54: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	29,  // 55: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
+	120, // 56: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
+	163, // 57: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	29,  // 58: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
+	244, // 59: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	29,  // 60: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	22,  // 61: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	279, // 62: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	22,  // 63: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 64: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	16,  // 65: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	46,  // 66: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	62,  // 67: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
+	14,  // 68: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	26,  // 69: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	21,  // 70: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
+	133, // 71: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 72: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	72,  // 73: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 74: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	16,  // 75: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	15,  // 76: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	156, // 77: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	76,  // 78: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
+	269, // 79: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	75,  // 80: flow.v1.Complete.members:type_name -> flow.v1.MemberOutcome
+	6,   // 81: flow.v1.MemberOutcome.outcome:type_name -> flow.v1.Outcome
+	16,  // 82: flow.v1.MemberOutcome.failure:type_name -> flow.v1.Failure
+	76,  // 83: flow.v1.MemberOutcome.snooze:type_name -> flow.v1.Snooze
+	74,  // 84: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	279, // 85: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	87,  // 86: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	85,  // 87: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	84,  // 88: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
+	214, // 89: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	86,  // 90: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	86,  // 91: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	279, // 92: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	121, // 93: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	122, // 94: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	206, // 95: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	120, // 96: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	107, // 97: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	278, // 98: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	135, // 99: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	93,  // 100: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
+	92,  // 101: flow.v1.ConfigureSocket.topics:type_name -> flow.v1.TopicHome
+	135, // 102: flow.v1.Route.key:type_name -> flow.v1.KeyRules
+	93,  // 103: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
+	96,  // 104: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
+	96,  // 105: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
+	96,  // 106: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
+	96,  // 107: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
+	96,  // 108: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
+	99,  // 109: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
+	252, // 110: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	100, // 111: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
+	97,  // 112: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
+	98,  // 113: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
+	101, // 114: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
+	104, // 115: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
+	107, // 116: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	110, // 117: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	109, // 118: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 119: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	113, // 120: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	109, // 121: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 122: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	112, // 123: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	116, // 124: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	113, // 125: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	112, // 126: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	237, // 127: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	125, // 128: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	128, // 129: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	29,  // 130: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	66,  // 131: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	37,  // 132: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	128, // 133: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	133, // 134: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	140, // 135: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	139, // 136: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	204, // 137: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	143, // 138: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	146, // 139: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
+	148, // 140: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
+	148, // 141: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
+	149, // 142: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
+	150, // 143: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
+	147, // 144: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
+	152, // 145: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
+	20,  // 146: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
+	152, // 147: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
+	20,  // 148: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
+	204, // 149: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	160, // 150: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	159, // 151: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	257, // 152: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	27,  // 153: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 154: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	158, // 155: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	158, // 156: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	158, // 157: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	157, // 158: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	63,  // 159: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	158, // 160: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 161: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 162: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 163: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	26,  // 164: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 165: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	29,  // 166: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	22,  // 167: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	279, // 168: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	170, // 169: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	8,   // 170: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 171: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 172: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	163, // 173: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	160, // 174: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	63,  // 175: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	158, // 176: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	27,  // 177: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	164, // 178: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	164, // 179: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	166, // 180: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	278, // 181: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	167, // 182: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	21,  // 183: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	29,  // 184: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	278, // 185: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	171, // 186: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	279, // 187: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	172, // 188: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 189: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	163, // 190: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	164, // 191: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	163, // 192: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	174, // 193: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	173, // 194: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	180, // 195: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 196: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	178, // 197: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	188, // 198: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	204, // 199: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	194, // 200: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	277, // 201: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	280, // 202: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	280, // 203: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	194, // 204: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	281, // 205: flow.v1.Create.object:type_name -> flow.v1.Object
+	205, // 206: flow.v1.Create.functions:type_name -> flow.v1.Function
+	268, // 207: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	204, // 208: flow.v1.Create.by:type_name -> flow.v1.By
+	206, // 209: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	278, // 210: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	282, // 211: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	283, // 212: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	284, // 213: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	285, // 214: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	281, // 215: flow.v1.Update.object:type_name -> flow.v1.Object
+	205, // 216: flow.v1.Update.functions:type_name -> flow.v1.Function
+	268, // 217: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	204, // 218: flow.v1.Update.by:type_name -> flow.v1.By
+	216, // 219: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	285, // 220: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	204, // 221: flow.v1.Delete.by:type_name -> flow.v1.By
+	286, // 222: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	204, // 223: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	204, // 224: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	204, // 225: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	285, // 226: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	256, // 227: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	204, // 228: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	237, // 229: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	214, // 230: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	205, // 231: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	215, // 232: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	287, // 233: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	287, // 234: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	216, // 235: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	204, // 236: flow.v1.Rollback.by:type_name -> flow.v1.By
+	204, // 237: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	222, // 238: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	227, // 239: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	204, // 240: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	225, // 241: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	226, // 242: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	203, // 243: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	207, // 244: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	208, // 245: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	229, // 246: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	281, // 247: flow.v1.Report.workers:type_name -> flow.v1.Object
+	267, // 248: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	288, // 249: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	267, // 250: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	235, // 251: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	289, // 252: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	235, // 253: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 254: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	238, // 255: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 256: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	237, // 257: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	242, // 258: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	243, // 259: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	245, // 260: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	246, // 261: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	240, // 262: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	241, // 263: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	255, // 264: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	119, // 265: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	272, // 266: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	239, // 267: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 268: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	244, // 269: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	281, // 270: flow.v1.Changed.object:type_name -> flow.v1.Object
+	244, // 271: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	281, // 272: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 273: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 274: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	178, // 275: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	181, // 276: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 277: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 278: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 279: flow.v1.Start.again:type_name -> flow.v1.Again
+	279, // 280: flow.v1.Start.code:type_name -> flow.v1.Code
+	278, // 281: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	165, // 282: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	259, // 283: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	21,  // 284: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	249, // 285: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	215, // 286: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	252, // 287: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	253, // 288: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	257, // 289: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 290: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	254, // 291: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	258, // 292: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	258, // 293: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	108, // 294: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 295: flow.v1.Ended.call:type_name -> flow.v1.Call
+	205, // 296: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	268, // 297: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	267, // 298: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	287, // 299: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	270, // 300: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	270, // 301: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	271, // 302: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	271, // 303: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	271, // 304: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	305, // [305:305] is the sub-list for method output_type
+	305, // [305:305] is the sub-list for method input_type
+	305, // [305:305] is the sub-list for extension type_name
+	305, // [305:305] is the sub-list for extension extendee
+	0,   // [0:305] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -27549,20 +27762,21 @@ func file_messages_commands_proto_init() {
 	file_messages_model_proto_init()
 	file_messages_options_proto_init()
 	file_messages_commands_proto_msgTypes[12].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[25].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[33].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[48].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[60].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[77].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[82].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[99].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[83].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[100].OneofWrappers = []any{
 		(*ChangeSchedule_Set)(nil),
 		(*ChangeSchedule_Paused)(nil),
 		(*ChangeSchedule_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[120].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[121].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[122].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[131].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[123].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[132].OneofWrappers = []any{
 		(*PlaceChange_Wanted)(nil),
 		(*PlaceChange_Recounted)(nil),
 		(*PlaceChange_Started)(nil),
@@ -27574,17 +27788,17 @@ func file_messages_commands_proto_init() {
 		(*PlaceChange_Erased)(nil),
 		(*PlaceChange_Blocked)(nil),
 	}
-	file_messages_commands_proto_msgTypes[133].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[138].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[141].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[145].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[134].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[139].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[142].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[146].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[212].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[147].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[213].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[224].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[225].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -27602,7 +27816,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   263,
+			NumMessages:   264,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

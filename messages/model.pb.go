@@ -769,7 +769,7 @@ func (*Object_Quota) isObject_Spec() {}
 // A queue, which routes published messages to sockets and sets the limits of their mailboxes.
 type Queue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// One of `direct`, `topic` or `fanout`.
+	// One of `direct`, `topic`, `fanout` or `pubsub`. A topic that code declares has the type `pubsub`.
 	Qtype string `protobuf:"bytes,1,opt,name=qtype,proto3" json:"qtype,omitempty"`
 	// Has no effect. Calls are always stored on disk before they are acknowledged.
 	Durable bool `protobuf:"varint,2,opt,name=durable,proto3" json:"durable,omitempty"`
@@ -2559,8 +2559,10 @@ type Socket struct {
 	Home bool `protobuf:"varint,910,opt,name=home,proto3" json:"home,omitempty"`
 	// The partitions that can store the socket's calls, as in `Processor.shardPartitions`.
 	ShardPartitions []uint32 `protobuf:"varint,911,rep,packed,name=shard_partitions,json=shardPartitions,proto3" json:"shard_partitions,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The topics whose messages become calls of the socket, sorted by name. Only code can set them.
+	Subscriptions []*Subscription `protobuf:"bytes,1290,rep,name=subscriptions,proto3" json:"subscriptions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Socket) Reset() {
@@ -2964,6 +2966,77 @@ func (x *Socket) GetShardPartitions() []uint32 {
 	return nil
 }
 
+func (x *Socket) GetSubscriptions() []*Subscription {
+	if x != nil {
+		return x.Subscriptions
+	}
+	return nil
+}
+
+// A function's subscription to a topic.
+type Subscription struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic's name.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// A pattern for the routing keys. If empty, all messages match.
+	Binding string `protobuf:"bytes,2,opt,name=binding,proto3" json:"binding,omitempty"`
+	// For a method, the field of a message that has the actor's ID.
+	Actor         string `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Subscription) Reset() {
+	*x = Subscription{}
+	mi := &file_messages_model_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Subscription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Subscription) ProtoMessage() {}
+
+func (x *Subscription) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_model_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Subscription.ProtoReflect.Descriptor instead.
+func (*Subscription) Descriptor() ([]byte, []int) {
+	return file_messages_model_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Subscription) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *Subscription) GetBinding() string {
+	if x != nil {
+		return x.Binding
+	}
+	return ""
+}
+
+func (x *Subscription) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
 // A connection from a source socket to a target socket.
 type Plug struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2989,7 +3062,7 @@ type Plug struct {
 
 func (x *Plug) Reset() {
 	*x = Plug{}
-	mi := &file_messages_model_proto_msgTypes[9]
+	mi := &file_messages_model_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3001,7 +3074,7 @@ func (x *Plug) String() string {
 func (*Plug) ProtoMessage() {}
 
 func (x *Plug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[9]
+	mi := &file_messages_model_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3014,7 +3087,7 @@ func (x *Plug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plug.ProtoReflect.Descriptor instead.
 func (*Plug) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{9}
+	return file_messages_model_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Plug) GetType() string {
@@ -3122,7 +3195,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_messages_model_proto_msgTypes[10]
+	mi := &file_messages_model_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3134,7 +3207,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[10]
+	mi := &file_messages_model_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3147,7 +3220,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{10}
+	return file_messages_model_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Task) GetProcessor() string {
@@ -3287,7 +3360,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_messages_model_proto_msgTypes[11]
+	mi := &file_messages_model_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3299,7 +3372,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[11]
+	mi := &file_messages_model_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3312,7 +3385,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{11}
+	return file_messages_model_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Webhook) GetVerify() string {
@@ -3358,7 +3431,7 @@ type Setting struct {
 
 func (x *Setting) Reset() {
 	*x = Setting{}
-	mi := &file_messages_model_proto_msgTypes[12]
+	mi := &file_messages_model_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3370,7 +3443,7 @@ func (x *Setting) String() string {
 func (*Setting) ProtoMessage() {}
 
 func (x *Setting) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[12]
+	mi := &file_messages_model_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3383,7 +3456,7 @@ func (x *Setting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setting.ProtoReflect.Descriptor instead.
 func (*Setting) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{12}
+	return file_messages_model_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Setting) GetName() string {
@@ -3426,7 +3499,7 @@ type Argument struct {
 
 func (x *Argument) Reset() {
 	*x = Argument{}
-	mi := &file_messages_model_proto_msgTypes[13]
+	mi := &file_messages_model_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3438,7 +3511,7 @@ func (x *Argument) String() string {
 func (*Argument) ProtoMessage() {}
 
 func (x *Argument) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[13]
+	mi := &file_messages_model_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3451,7 +3524,7 @@ func (x *Argument) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Argument.ProtoReflect.Descriptor instead.
 func (*Argument) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{13}
+	return file_messages_model_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Argument) GetTask() string {
@@ -3553,7 +3626,7 @@ type Node struct {
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_messages_model_proto_msgTypes[14]
+	mi := &file_messages_model_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3565,7 +3638,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[14]
+	mi := &file_messages_model_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3578,7 +3651,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{14}
+	return file_messages_model_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Node) GetHostname() string {
@@ -3795,7 +3868,7 @@ type ExternalCode struct {
 
 func (x *ExternalCode) Reset() {
 	*x = ExternalCode{}
-	mi := &file_messages_model_proto_msgTypes[15]
+	mi := &file_messages_model_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3807,7 +3880,7 @@ func (x *ExternalCode) String() string {
 func (*ExternalCode) ProtoMessage() {}
 
 func (x *ExternalCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[15]
+	mi := &file_messages_model_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3820,7 +3893,7 @@ func (x *ExternalCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalCode.ProtoReflect.Descriptor instead.
 func (*ExternalCode) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{15}
+	return file_messages_model_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ExternalCode) GetProcessor() string {
@@ -3942,7 +4015,7 @@ type VersionSource struct {
 
 func (x *VersionSource) Reset() {
 	*x = VersionSource{}
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3954,7 +4027,7 @@ func (x *VersionSource) String() string {
 func (*VersionSource) ProtoMessage() {}
 
 func (x *VersionSource) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[16]
+	mi := &file_messages_model_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3967,7 +4040,7 @@ func (x *VersionSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionSource.ProtoReflect.Descriptor instead.
 func (*VersionSource) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{16}
+	return file_messages_model_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *VersionSource) GetHash() []byte {
@@ -4012,7 +4085,7 @@ type NodeDeclaration struct {
 
 func (x *NodeDeclaration) Reset() {
 	*x = NodeDeclaration{}
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4024,7 +4097,7 @@ func (x *NodeDeclaration) String() string {
 func (*NodeDeclaration) ProtoMessage() {}
 
 func (x *NodeDeclaration) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[17]
+	mi := &file_messages_model_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4037,7 +4110,7 @@ func (x *NodeDeclaration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDeclaration.ProtoReflect.Descriptor instead.
 func (*NodeDeclaration) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{17}
+	return file_messages_model_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *NodeDeclaration) GetSettings() string {
@@ -4097,7 +4170,7 @@ type Agent struct {
 
 func (x *Agent) Reset() {
 	*x = Agent{}
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4109,7 +4182,7 @@ func (x *Agent) String() string {
 func (*Agent) ProtoMessage() {}
 
 func (x *Agent) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[18]
+	mi := &file_messages_model_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4122,7 +4195,7 @@ func (x *Agent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Agent.ProtoReflect.Descriptor instead.
 func (*Agent) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{18}
+	return file_messages_model_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Agent) GetNode() string {
@@ -4191,7 +4264,7 @@ type Worker struct {
 
 func (x *Worker) Reset() {
 	*x = Worker{}
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4203,7 +4276,7 @@ func (x *Worker) String() string {
 func (*Worker) ProtoMessage() {}
 
 func (x *Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[19]
+	mi := &file_messages_model_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4216,7 +4289,7 @@ func (x *Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Worker.ProtoReflect.Descriptor instead.
 func (*Worker) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{19}
+	return file_messages_model_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Worker) GetAgent() string {
@@ -4328,7 +4401,7 @@ type BuildProblem struct {
 
 func (x *BuildProblem) Reset() {
 	*x = BuildProblem{}
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4413,7 @@ func (x *BuildProblem) String() string {
 func (*BuildProblem) ProtoMessage() {}
 
 func (x *BuildProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[20]
+	mi := &file_messages_model_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4426,7 @@ func (x *BuildProblem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BuildProblem.ProtoReflect.Descriptor instead.
 func (*BuildProblem) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{20}
+	return file_messages_model_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BuildProblem) GetProcessor() string {
@@ -4422,7 +4495,7 @@ type Deployment struct {
 
 func (x *Deployment) Reset() {
 	*x = Deployment{}
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4434,7 +4507,7 @@ func (x *Deployment) String() string {
 func (*Deployment) ProtoMessage() {}
 
 func (x *Deployment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[21]
+	mi := &file_messages_model_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4447,7 +4520,7 @@ func (x *Deployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deployment.ProtoReflect.Descriptor instead.
 func (*Deployment) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{21}
+	return file_messages_model_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Deployment) GetProcessor() string {
@@ -4557,7 +4630,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4569,7 +4642,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[22]
+	mi := &file_messages_model_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4582,7 +4655,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{22}
+	return file_messages_model_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *User) GetEmail() string {
@@ -4672,7 +4745,7 @@ type OIDCAccount struct {
 
 func (x *OIDCAccount) Reset() {
 	*x = OIDCAccount{}
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4684,7 +4757,7 @@ func (x *OIDCAccount) String() string {
 func (*OIDCAccount) ProtoMessage() {}
 
 func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[23]
+	mi := &file_messages_model_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4697,7 +4770,7 @@ func (x *OIDCAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCAccount.ProtoReflect.Descriptor instead.
 func (*OIDCAccount) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{23}
+	return file_messages_model_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OIDCAccount) GetIssuer() string {
@@ -4738,7 +4811,7 @@ type Role struct {
 
 func (x *Role) Reset() {
 	*x = Role{}
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4750,7 +4823,7 @@ func (x *Role) String() string {
 func (*Role) ProtoMessage() {}
 
 func (x *Role) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[24]
+	mi := &file_messages_model_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4763,7 +4836,7 @@ func (x *Role) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Role.ProtoReflect.Descriptor instead.
 func (*Role) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{24}
+	return file_messages_model_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Role) GetPrivileges() []string {
@@ -4799,7 +4872,7 @@ type Token struct {
 
 func (x *Token) Reset() {
 	*x = Token{}
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4811,7 +4884,7 @@ func (x *Token) String() string {
 func (*Token) ProtoMessage() {}
 
 func (x *Token) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[25]
+	mi := &file_messages_model_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4824,7 +4897,7 @@ func (x *Token) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Token.ProtoReflect.Descriptor instead.
 func (*Token) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{25}
+	return file_messages_model_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Token) GetUser() string {
@@ -4899,7 +4972,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4911,7 +4984,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[26]
+	mi := &file_messages_model_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4924,7 +4997,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{26}
+	return file_messages_model_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -4985,7 +5058,7 @@ type JoinToken struct {
 
 func (x *JoinToken) Reset() {
 	*x = JoinToken{}
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4997,7 +5070,7 @@ func (x *JoinToken) String() string {
 func (*JoinToken) ProtoMessage() {}
 
 func (x *JoinToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[27]
+	mi := &file_messages_model_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5010,7 +5083,7 @@ func (x *JoinToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinToken.ProtoReflect.Descriptor instead.
 func (*JoinToken) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{27}
+	return file_messages_model_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JoinToken) GetScheduler() string {
@@ -5085,7 +5158,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5097,7 +5170,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[28]
+	mi := &file_messages_model_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5110,7 +5183,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{28}
+	return file_messages_model_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Quota) GetProcessors() []string {
@@ -5169,7 +5242,7 @@ type Audited struct {
 
 func (x *Audited) Reset() {
 	*x = Audited{}
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5181,7 +5254,7 @@ func (x *Audited) String() string {
 func (*Audited) ProtoMessage() {}
 
 func (x *Audited) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[29]
+	mi := &file_messages_model_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5194,7 +5267,7 @@ func (x *Audited) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Audited.ProtoReflect.Descriptor instead.
 func (*Audited) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{29}
+	return file_messages_model_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Audited) GetIndex() uint64 {
@@ -5305,7 +5378,7 @@ type Privilege struct {
 
 func (x *Privilege) Reset() {
 	*x = Privilege{}
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5317,7 +5390,7 @@ func (x *Privilege) String() string {
 func (*Privilege) ProtoMessage() {}
 
 func (x *Privilege) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[30]
+	mi := &file_messages_model_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5330,7 +5403,7 @@ func (x *Privilege) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Privilege.ProtoReflect.Descriptor instead.
 func (*Privilege) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{30}
+	return file_messages_model_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Privilege) GetRight() string {
@@ -5383,7 +5456,7 @@ type Sink struct {
 
 func (x *Sink) Reset() {
 	*x = Sink{}
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5395,7 +5468,7 @@ func (x *Sink) String() string {
 func (*Sink) ProtoMessage() {}
 
 func (x *Sink) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[31]
+	mi := &file_messages_model_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5408,7 +5481,7 @@ func (x *Sink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sink.ProtoReflect.Descriptor instead.
 func (*Sink) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{31}
+	return file_messages_model_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Sink) GetTo() string {
@@ -5550,7 +5623,7 @@ type SinkProgress struct {
 
 func (x *SinkProgress) Reset() {
 	*x = SinkProgress{}
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5562,7 +5635,7 @@ func (x *SinkProgress) String() string {
 func (*SinkProgress) ProtoMessage() {}
 
 func (x *SinkProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[32]
+	mi := &file_messages_model_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5575,7 +5648,7 @@ func (x *SinkProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SinkProgress.ProtoReflect.Descriptor instead.
 func (*SinkProgress) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{32}
+	return file_messages_model_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SinkProgress) GetSink() string {
@@ -5723,7 +5796,7 @@ type Network struct {
 
 func (x *Network) Reset() {
 	*x = Network{}
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5735,7 +5808,7 @@ func (x *Network) String() string {
 func (*Network) ProtoMessage() {}
 
 func (x *Network) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[33]
+	mi := &file_messages_model_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5748,7 +5821,7 @@ func (x *Network) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Network.ProtoReflect.Descriptor instead.
 func (*Network) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{33}
+	return file_messages_model_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Network) GetNetworkId() string {
@@ -5955,7 +6028,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5967,7 +6040,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[34]
+	mi := &file_messages_model_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5980,7 +6053,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{34}
+	return file_messages_model_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BackupStatus) GetTo() string {
@@ -6091,7 +6164,7 @@ type OIDCSettings struct {
 
 func (x *OIDCSettings) Reset() {
 	*x = OIDCSettings{}
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6103,7 +6176,7 @@ func (x *OIDCSettings) String() string {
 func (*OIDCSettings) ProtoMessage() {}
 
 func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[35]
+	mi := &file_messages_model_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6116,7 +6189,7 @@ func (x *OIDCSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OIDCSettings.ProtoReflect.Descriptor instead.
 func (*OIDCSettings) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{35}
+	return file_messages_model_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *OIDCSettings) GetIssuer() string {
@@ -6197,7 +6270,7 @@ type StoredRepository struct {
 
 func (x *StoredRepository) Reset() {
 	*x = StoredRepository{}
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6209,7 +6282,7 @@ func (x *StoredRepository) String() string {
 func (*StoredRepository) ProtoMessage() {}
 
 func (x *StoredRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[36]
+	mi := &file_messages_model_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6222,7 +6295,7 @@ func (x *StoredRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRepository.ProtoReflect.Descriptor instead.
 func (*StoredRepository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{36}
+	return file_messages_model_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StoredRepository) GetName() string {
@@ -6295,7 +6368,7 @@ type StoredCommit struct {
 
 func (x *StoredCommit) Reset() {
 	*x = StoredCommit{}
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6307,7 +6380,7 @@ func (x *StoredCommit) String() string {
 func (*StoredCommit) ProtoMessage() {}
 
 func (x *StoredCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[37]
+	mi := &file_messages_model_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6320,7 +6393,7 @@ func (x *StoredCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCommit.ProtoReflect.Descriptor instead.
 func (*StoredCommit) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{37}
+	return file_messages_model_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StoredCommit) GetHash() string {
@@ -6384,7 +6457,7 @@ type SourceFile struct {
 
 func (x *SourceFile) Reset() {
 	*x = SourceFile{}
-	mi := &file_messages_model_proto_msgTypes[38]
+	mi := &file_messages_model_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6396,7 +6469,7 @@ func (x *SourceFile) String() string {
 func (*SourceFile) ProtoMessage() {}
 
 func (x *SourceFile) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[38]
+	mi := &file_messages_model_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6409,7 +6482,7 @@ func (x *SourceFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceFile.ProtoReflect.Descriptor instead.
 func (*SourceFile) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{38}
+	return file_messages_model_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SourceFile) GetName() string {
@@ -6443,7 +6516,7 @@ type Repository struct {
 
 func (x *Repository) Reset() {
 	*x = Repository{}
-	mi := &file_messages_model_proto_msgTypes[39]
+	mi := &file_messages_model_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6455,7 +6528,7 @@ func (x *Repository) String() string {
 func (*Repository) ProtoMessage() {}
 
 func (x *Repository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[39]
+	mi := &file_messages_model_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6468,7 +6541,7 @@ func (x *Repository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repository.ProtoReflect.Descriptor instead.
 func (*Repository) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{39}
+	return file_messages_model_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Repository) GetPattern() string {
@@ -6515,7 +6588,7 @@ type Scheduler struct {
 
 func (x *Scheduler) Reset() {
 	*x = Scheduler{}
-	mi := &file_messages_model_proto_msgTypes[40]
+	mi := &file_messages_model_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6527,7 +6600,7 @@ func (x *Scheduler) String() string {
 func (*Scheduler) ProtoMessage() {}
 
 func (x *Scheduler) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[40]
+	mi := &file_messages_model_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6540,7 +6613,7 @@ func (x *Scheduler) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduler.ProtoReflect.Descriptor instead.
 func (*Scheduler) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{40}
+	return file_messages_model_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Scheduler) GetStrategy() string {
@@ -6570,7 +6643,7 @@ type StatusChange struct {
 
 func (x *StatusChange) Reset() {
 	*x = StatusChange{}
-	mi := &file_messages_model_proto_msgTypes[41]
+	mi := &file_messages_model_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6582,7 +6655,7 @@ func (x *StatusChange) String() string {
 func (*StatusChange) ProtoMessage() {}
 
 func (x *StatusChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_model_proto_msgTypes[41]
+	mi := &file_messages_model_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6595,7 +6668,7 @@ func (x *StatusChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusChange.ProtoReflect.Descriptor instead.
 func (*StatusChange) Descriptor() ([]byte, []int) {
-	return file_messages_model_proto_rawDescGZIP(), []int{41}
+	return file_messages_model_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StatusChange) GetStatus() string {
@@ -6863,7 +6936,7 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x14\n" +
 	"\x05mixin\x18\x03 \x01(\bR\x05mixin\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\x04R\aversion\x126\n" +
-	"\x14exact_division_since\x18\x1d \x01(\x04B\x04\xa8\xb5\x18\x10R\x12exactDivisionSince\"\xec\x0e\n" +
+	"\x14exact_division_since\x18\x1d \x01(\x04B\x04\xa8\xb5\x18\x10R\x12exactDivisionSince\"\xb0\x0f\n" +
 	"\x06Socket\x12\x1e\n" +
 	"\tprocessor\x18\x01 \x01(\tB\x00R\tprocessor\x12\x1a\n" +
 	"\x05queue\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x05queue\x12\x12\n" +
@@ -6924,13 +6997,19 @@ const file_messages_model_proto_rawDesc = "" +
 	"\x05alone\x18\xf4\x03 \x01(\bB\x04\x98\xb5\x18\x01R\x05alone\x12\x1b\n" +
 	"\bexpected\x18\x92\x04 \x01(\bR\bexpected\x12\x19\n" +
 	"\x04home\x18\x8e\a \x01(\bB\x04\x98\xb5\x18\x01R\x04home\x12*\n" +
-	"\x10shard_partitions\x18\x8f\a \x03(\rR\x0fshardPartitionsB\n" +
+	"\x10shard_partitions\x18\x8f\a \x03(\rR\x0fshardPartitions\x12B\n" +
+	"\rsubscriptions\x18\x8a\n" +
+	" \x03(\v2\x15.flow.v1.SubscriptionB\x04\xa8\xb5\x18\x10R\rsubscriptionsB\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
 	"\v_retrydelayB\f\n" +
 	"\n" +
 	"_timelimitB\v\n" +
-	"\t_deadline\"\x8c\x02\n" +
+	"\t_deadline\"T\n" +
+	"\fSubscription\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
+	"\abinding\x18\x02 \x01(\tR\abinding\x12\x14\n" +
+	"\x05actor\x18\x03 \x01(\tR\x05actor\"\x8c\x02\n" +
 	"\x04Plug\x12\x18\n" +
 	"\x04type\x18\x01 \x01(\tB\x04\x98\xb5\x18\x01R\x04type\x12\x1c\n" +
 	"\x06source\x18\x02 \x01(\tB\x04\x98\xb5\x18\x01R\x06source\x12\x1c\n" +
@@ -7347,7 +7426,7 @@ func file_messages_model_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_model_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_messages_model_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_messages_model_proto_goTypes = []any{
 	(Kind)(0),                // 0: flow.v1.Kind
 	(FunctionKind)(0),        // 1: flow.v1.FunctionKind
@@ -7361,94 +7440,96 @@ var file_messages_model_proto_goTypes = []any{
 	(*Code)(nil),             // 9: flow.v1.Code
 	(*Override)(nil),         // 10: flow.v1.Override
 	(*Socket)(nil),           // 11: flow.v1.Socket
-	(*Plug)(nil),             // 12: flow.v1.Plug
-	(*Task)(nil),             // 13: flow.v1.Task
-	(*Webhook)(nil),          // 14: flow.v1.Webhook
-	(*Setting)(nil),          // 15: flow.v1.Setting
-	(*Argument)(nil),         // 16: flow.v1.Argument
-	(*Node)(nil),             // 17: flow.v1.Node
-	(*ExternalCode)(nil),     // 18: flow.v1.ExternalCode
-	(*VersionSource)(nil),    // 19: flow.v1.VersionSource
-	(*NodeDeclaration)(nil),  // 20: flow.v1.NodeDeclaration
-	(*Agent)(nil),            // 21: flow.v1.Agent
-	(*Worker)(nil),           // 22: flow.v1.Worker
-	(*BuildProblem)(nil),     // 23: flow.v1.BuildProblem
-	(*Deployment)(nil),       // 24: flow.v1.Deployment
-	(*User)(nil),             // 25: flow.v1.User
-	(*OIDCAccount)(nil),      // 26: flow.v1.OIDCAccount
-	(*Role)(nil),             // 27: flow.v1.Role
-	(*Token)(nil),            // 28: flow.v1.Token
-	(*Secret)(nil),           // 29: flow.v1.Secret
-	(*JoinToken)(nil),        // 30: flow.v1.JoinToken
-	(*Quota)(nil),            // 31: flow.v1.Quota
-	(*Audited)(nil),          // 32: flow.v1.Audited
-	(*Privilege)(nil),        // 33: flow.v1.Privilege
-	(*Sink)(nil),             // 34: flow.v1.Sink
-	(*SinkProgress)(nil),     // 35: flow.v1.SinkProgress
-	(*Network)(nil),          // 36: flow.v1.Network
-	(*BackupStatus)(nil),     // 37: flow.v1.BackupStatus
-	(*OIDCSettings)(nil),     // 38: flow.v1.OIDCSettings
-	(*StoredRepository)(nil), // 39: flow.v1.StoredRepository
-	(*StoredCommit)(nil),     // 40: flow.v1.StoredCommit
-	(*SourceFile)(nil),       // 41: flow.v1.SourceFile
-	(*Repository)(nil),       // 42: flow.v1.Repository
-	(*Scheduler)(nil),        // 43: flow.v1.Scheduler
-	(*StatusChange)(nil),     // 44: flow.v1.StatusChange
-	nil,                      // 45: flow.v1.Processor.ResourcesEntry
-	nil,                      // 46: flow.v1.Node.ResourcesEntry
-	nil,                      // 47: flow.v1.Quota.ResourcesEntry
-	(*Source)(nil),           // 48: flow.v1.Source
+	(*Subscription)(nil),     // 12: flow.v1.Subscription
+	(*Plug)(nil),             // 13: flow.v1.Plug
+	(*Task)(nil),             // 14: flow.v1.Task
+	(*Webhook)(nil),          // 15: flow.v1.Webhook
+	(*Setting)(nil),          // 16: flow.v1.Setting
+	(*Argument)(nil),         // 17: flow.v1.Argument
+	(*Node)(nil),             // 18: flow.v1.Node
+	(*ExternalCode)(nil),     // 19: flow.v1.ExternalCode
+	(*VersionSource)(nil),    // 20: flow.v1.VersionSource
+	(*NodeDeclaration)(nil),  // 21: flow.v1.NodeDeclaration
+	(*Agent)(nil),            // 22: flow.v1.Agent
+	(*Worker)(nil),           // 23: flow.v1.Worker
+	(*BuildProblem)(nil),     // 24: flow.v1.BuildProblem
+	(*Deployment)(nil),       // 25: flow.v1.Deployment
+	(*User)(nil),             // 26: flow.v1.User
+	(*OIDCAccount)(nil),      // 27: flow.v1.OIDCAccount
+	(*Role)(nil),             // 28: flow.v1.Role
+	(*Token)(nil),            // 29: flow.v1.Token
+	(*Secret)(nil),           // 30: flow.v1.Secret
+	(*JoinToken)(nil),        // 31: flow.v1.JoinToken
+	(*Quota)(nil),            // 32: flow.v1.Quota
+	(*Audited)(nil),          // 33: flow.v1.Audited
+	(*Privilege)(nil),        // 34: flow.v1.Privilege
+	(*Sink)(nil),             // 35: flow.v1.Sink
+	(*SinkProgress)(nil),     // 36: flow.v1.SinkProgress
+	(*Network)(nil),          // 37: flow.v1.Network
+	(*BackupStatus)(nil),     // 38: flow.v1.BackupStatus
+	(*OIDCSettings)(nil),     // 39: flow.v1.OIDCSettings
+	(*StoredRepository)(nil), // 40: flow.v1.StoredRepository
+	(*StoredCommit)(nil),     // 41: flow.v1.StoredCommit
+	(*SourceFile)(nil),       // 42: flow.v1.SourceFile
+	(*Repository)(nil),       // 43: flow.v1.Repository
+	(*Scheduler)(nil),        // 44: flow.v1.Scheduler
+	(*StatusChange)(nil),     // 45: flow.v1.StatusChange
+	nil,                      // 46: flow.v1.Processor.ResourcesEntry
+	nil,                      // 47: flow.v1.Node.ResourcesEntry
+	nil,                      // 48: flow.v1.Quota.ResourcesEntry
+	(*Source)(nil),           // 49: flow.v1.Source
 }
 var file_messages_model_proto_depIdxs = []int32{
 	0,  // 0: flow.v1.Object.kind:type_name -> flow.v1.Kind
 	4,  // 1: flow.v1.Object.queue:type_name -> flow.v1.Queue
 	5,  // 2: flow.v1.Object.processor:type_name -> flow.v1.Processor
 	11, // 3: flow.v1.Object.socket:type_name -> flow.v1.Socket
-	12, // 4: flow.v1.Object.plug:type_name -> flow.v1.Plug
-	13, // 5: flow.v1.Object.task:type_name -> flow.v1.Task
-	16, // 6: flow.v1.Object.argument:type_name -> flow.v1.Argument
-	17, // 7: flow.v1.Object.node:type_name -> flow.v1.Node
-	21, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
-	22, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
-	24, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
-	25, // 11: flow.v1.Object.user:type_name -> flow.v1.User
-	27, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
-	33, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
-	36, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
-	43, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
-	28, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
-	29, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
-	34, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
-	48, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
-	30, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
-	31, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
+	13, // 4: flow.v1.Object.plug:type_name -> flow.v1.Plug
+	14, // 5: flow.v1.Object.task:type_name -> flow.v1.Task
+	17, // 6: flow.v1.Object.argument:type_name -> flow.v1.Argument
+	18, // 7: flow.v1.Object.node:type_name -> flow.v1.Node
+	22, // 8: flow.v1.Object.agent:type_name -> flow.v1.Agent
+	23, // 9: flow.v1.Object.worker:type_name -> flow.v1.Worker
+	25, // 10: flow.v1.Object.deployment:type_name -> flow.v1.Deployment
+	26, // 11: flow.v1.Object.user:type_name -> flow.v1.User
+	28, // 12: flow.v1.Object.role:type_name -> flow.v1.Role
+	34, // 13: flow.v1.Object.privilege:type_name -> flow.v1.Privilege
+	37, // 14: flow.v1.Object.network:type_name -> flow.v1.Network
+	44, // 15: flow.v1.Object.scheduler:type_name -> flow.v1.Scheduler
+	29, // 16: flow.v1.Object.token:type_name -> flow.v1.Token
+	30, // 17: flow.v1.Object.secret:type_name -> flow.v1.Secret
+	35, // 18: flow.v1.Object.sink:type_name -> flow.v1.Sink
+	49, // 19: flow.v1.Object.source:type_name -> flow.v1.Source
+	31, // 20: flow.v1.Object.join_token:type_name -> flow.v1.JoinToken
+	32, // 21: flow.v1.Object.quota:type_name -> flow.v1.Quota
 	9,  // 22: flow.v1.Processor.serving:type_name -> flow.v1.Code
 	10, // 23: flow.v1.Processor.overrides:type_name -> flow.v1.Override
-	45, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
+	46, // 24: flow.v1.Processor.resources:type_name -> flow.v1.Processor.ResourcesEntry
 	6,  // 25: flow.v1.Processor.canary_run:type_name -> flow.v1.CanaryRun
 	8,  // 26: flow.v1.CanaryCounts.functions:type_name -> flow.v1.CanaryFunction
 	10, // 27: flow.v1.Code.overrides:type_name -> flow.v1.Override
 	1,  // 28: flow.v1.Socket.kind:type_name -> flow.v1.FunctionKind
-	1,  // 29: flow.v1.Task.kind:type_name -> flow.v1.FunctionKind
-	15, // 30: flow.v1.Task.settings:type_name -> flow.v1.Setting
-	14, // 31: flow.v1.Task.webhook:type_name -> flow.v1.Webhook
-	2,  // 32: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
-	46, // 33: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
-	18, // 34: flow.v1.Node.external:type_name -> flow.v1.ExternalCode
-	19, // 35: flow.v1.ExternalCode.source:type_name -> flow.v1.VersionSource
-	20, // 36: flow.v1.ExternalCode.declaration:type_name -> flow.v1.NodeDeclaration
-	26, // 37: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
-	47, // 38: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
-	0,  // 39: flow.v1.Audited.kind:type_name -> flow.v1.Kind
-	35, // 40: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
-	42, // 41: flow.v1.Network.repositories:type_name -> flow.v1.Repository
-	38, // 42: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
-	41, // 43: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
-	44, // [44:44] is the sub-list for method output_type
-	44, // [44:44] is the sub-list for method input_type
-	44, // [44:44] is the sub-list for extension type_name
-	44, // [44:44] is the sub-list for extension extendee
-	0,  // [0:44] is the sub-list for field type_name
+	12, // 29: flow.v1.Socket.subscriptions:type_name -> flow.v1.Subscription
+	1,  // 30: flow.v1.Task.kind:type_name -> flow.v1.FunctionKind
+	16, // 31: flow.v1.Task.settings:type_name -> flow.v1.Setting
+	15, // 32: flow.v1.Task.webhook:type_name -> flow.v1.Webhook
+	2,  // 33: flow.v1.Argument.kind:type_name -> flow.v1.ArgumentKind
+	47, // 34: flow.v1.Node.resources:type_name -> flow.v1.Node.ResourcesEntry
+	19, // 35: flow.v1.Node.external:type_name -> flow.v1.ExternalCode
+	20, // 36: flow.v1.ExternalCode.source:type_name -> flow.v1.VersionSource
+	21, // 37: flow.v1.ExternalCode.declaration:type_name -> flow.v1.NodeDeclaration
+	27, // 38: flow.v1.User.oidc:type_name -> flow.v1.OIDCAccount
+	48, // 39: flow.v1.Quota.resources:type_name -> flow.v1.Quota.ResourcesEntry
+	0,  // 40: flow.v1.Audited.kind:type_name -> flow.v1.Kind
+	36, // 41: flow.v1.Sink.progress:type_name -> flow.v1.SinkProgress
+	43, // 42: flow.v1.Network.repositories:type_name -> flow.v1.Repository
+	39, // 43: flow.v1.Network.oidc:type_name -> flow.v1.OIDCSettings
+	42, // 44: flow.v1.StoredCommit.files:type_name -> flow.v1.SourceFile
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_messages_model_proto_init() }
@@ -7489,7 +7570,7 @@ func file_messages_model_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_model_proto_rawDesc), len(file_messages_model_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -199,7 +199,7 @@ func (x ReadOutcome_Status) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ReadOutcome_Status.Descriptor instead.
 func (ReadOutcome_Status) EnumDescriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93, 0}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95, 0}
 }
 
 // ProposeRequest asks a group's leader to put a command into its log.
@@ -6985,6 +6985,128 @@ func (x *StagedManifest) GetPrune() bool {
 	return false
 }
 
+// StoredBindings has the subscriptions of a processor as its topics know them.
+type StoredBindings struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topics        []*Bind                `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"` // sorted by queue; bound has all that the topic was sent
+	Holds         bool                   `protobuf:"varint,2,opt,name=holds,proto3" json:"holds,omitempty"`  // the processor starts no calls until awaited is acknowledged
+	Awaited       []*Deliveries          `protobuf:"bytes,3,rep,name=awaited,proto3" json:"awaited,omitempty"`
+	Deploying     bool                   `protobuf:"varint,4,opt,name=deploying,proto3" json:"deploying,omitempty"` // a manifest is being applied; never set between two entries
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredBindings) Reset() {
+	*x = StoredBindings{}
+	mi := &file_messages_peer_proto_msgTypes[82]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredBindings) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredBindings) ProtoMessage() {}
+
+func (x *StoredBindings) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[82]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredBindings.ProtoReflect.Descriptor instead.
+func (*StoredBindings) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+}
+
+func (x *StoredBindings) GetTopics() []*Bind {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *StoredBindings) GetHolds() bool {
+	if x != nil {
+		return x.Holds
+	}
+	return false
+}
+
+func (x *StoredBindings) GetAwaited() []*Deliveries {
+	if x != nil {
+		return x.Awaited
+	}
+	return nil
+}
+
+func (x *StoredBindings) GetDeploying() bool {
+	if x != nil {
+		return x.Deploying
+	}
+	return false
+}
+
+// Deployer is a user with limited permissions who has deployed a processor's requested code.
+type Deployer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	User          string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`             // name
+	Privileges    []string               `protobuf:"bytes,2,rep,name=privileges,proto3" json:"privileges,omitempty"` // as in the user's Token
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Deployer) Reset() {
+	*x = Deployer{}
+	mi := &file_messages_peer_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Deployer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Deployer) ProtoMessage() {}
+
+func (x *Deployer) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Deployer.ProtoReflect.Descriptor instead.
+func (*Deployer) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *Deployer) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *Deployer) GetPrivileges() []string {
+	if x != nil {
+		return x.Privileges
+	}
+	return nil
+}
+
 // PreviousCode is the code that a processor served before its current code.
 type PreviousCode struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6996,7 +7118,7 @@ type PreviousCode struct {
 
 func (x *PreviousCode) Reset() {
 	*x = PreviousCode{}
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7008,7 +7130,7 @@ func (x *PreviousCode) String() string {
 func (*PreviousCode) ProtoMessage() {}
 
 func (x *PreviousCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[82]
+	mi := &file_messages_peer_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7021,7 +7143,7 @@ func (x *PreviousCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviousCode.ProtoReflect.Descriptor instead.
 func (*PreviousCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{82}
+	return file_messages_peer_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *PreviousCode) GetCode() *Code {
@@ -7054,7 +7176,7 @@ type ValueHistory struct {
 
 func (x *ValueHistory) Reset() {
 	*x = ValueHistory{}
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7066,7 +7188,7 @@ func (x *ValueHistory) String() string {
 func (*ValueHistory) ProtoMessage() {}
 
 func (x *ValueHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[83]
+	mi := &file_messages_peer_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7079,7 +7201,7 @@ func (x *ValueHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueHistory.ProtoReflect.Descriptor instead.
 func (*ValueHistory) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{83}
+	return file_messages_peer_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ValueHistory) GetPeriods() []*ValuePeriod {
@@ -7150,7 +7272,7 @@ type ValueReview struct {
 
 func (x *ValueReview) Reset() {
 	*x = ValueReview{}
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7162,7 +7284,7 @@ func (x *ValueReview) String() string {
 func (*ValueReview) ProtoMessage() {}
 
 func (x *ValueReview) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[84]
+	mi := &file_messages_peer_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7175,7 +7297,7 @@ func (x *ValueReview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueReview.ProtoReflect.Descriptor instead.
 func (*ValueReview) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{84}
+	return file_messages_peer_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ValueReview) GetId() string {
@@ -7271,7 +7393,7 @@ type StoredVersions struct {
 
 func (x *StoredVersions) Reset() {
 	*x = StoredVersions{}
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7283,7 +7405,7 @@ func (x *StoredVersions) String() string {
 func (*StoredVersions) ProtoMessage() {}
 
 func (x *StoredVersions) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[85]
+	mi := &file_messages_peer_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7296,7 +7418,7 @@ func (x *StoredVersions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersions.ProtoReflect.Descriptor instead.
 func (*StoredVersions) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{85}
+	return file_messages_peer_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *StoredVersions) GetVersions() []*StoredVersion {
@@ -7411,7 +7533,7 @@ type StoredVersion struct {
 
 func (x *StoredVersion) Reset() {
 	*x = StoredVersion{}
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7423,7 +7545,7 @@ func (x *StoredVersion) String() string {
 func (*StoredVersion) ProtoMessage() {}
 
 func (x *StoredVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[86]
+	mi := &file_messages_peer_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7436,7 +7558,7 @@ func (x *StoredVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredVersion.ProtoReflect.Descriptor instead.
 func (*StoredVersion) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{86}
+	return file_messages_peer_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *StoredVersion) GetCode() *Code {
@@ -7547,7 +7669,7 @@ type MapQuery struct {
 
 func (x *MapQuery) Reset() {
 	*x = MapQuery{}
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7559,7 +7681,7 @@ func (x *MapQuery) String() string {
 func (*MapQuery) ProtoMessage() {}
 
 func (x *MapQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[87]
+	mi := &file_messages_peer_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7572,7 +7694,7 @@ func (x *MapQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapQuery.ProtoReflect.Descriptor instead.
 func (*MapQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{87}
+	return file_messages_peer_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *MapQuery) GetProcessor() string {
@@ -7636,7 +7758,7 @@ type ReadQuery struct {
 
 func (x *ReadQuery) Reset() {
 	*x = ReadQuery{}
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7648,7 +7770,7 @@ func (x *ReadQuery) String() string {
 func (*ReadQuery) ProtoMessage() {}
 
 func (x *ReadQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[88]
+	mi := &file_messages_peer_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7661,7 +7783,7 @@ func (x *ReadQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadQuery.ProtoReflect.Descriptor instead.
 func (*ReadQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{88}
+	return file_messages_peer_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ReadQuery) GetSocket() string {
@@ -7698,7 +7820,7 @@ type ReadPlan struct {
 
 func (x *ReadPlan) Reset() {
 	*x = ReadPlan{}
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7710,7 +7832,7 @@ func (x *ReadPlan) String() string {
 func (*ReadPlan) ProtoMessage() {}
 
 func (x *ReadPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[89]
+	mi := &file_messages_peer_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7723,7 +7845,7 @@ func (x *ReadPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPlan.ProtoReflect.Descriptor instead.
 func (*ReadPlan) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{89}
+	return file_messages_peer_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ReadPlan) GetFallback() ReadFallback {
@@ -7771,7 +7893,7 @@ type ReadSlot struct {
 
 func (x *ReadSlot) Reset() {
 	*x = ReadSlot{}
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7783,7 +7905,7 @@ func (x *ReadSlot) String() string {
 func (*ReadSlot) ProtoMessage() {}
 
 func (x *ReadSlot) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[90]
+	mi := &file_messages_peer_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7796,7 +7918,7 @@ func (x *ReadSlot) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadSlot.ProtoReflect.Descriptor instead.
 func (*ReadSlot) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{90}
+	return file_messages_peer_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ReadSlot) GetSession() string {
@@ -7869,7 +7991,7 @@ type ReadState struct {
 
 func (x *ReadState) Reset() {
 	*x = ReadState{}
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7881,7 +8003,7 @@ func (x *ReadState) String() string {
 func (*ReadState) ProtoMessage() {}
 
 func (x *ReadState) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[91]
+	mi := &file_messages_peer_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7894,7 +8016,7 @@ func (x *ReadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadState.ProtoReflect.Descriptor instead.
 func (*ReadState) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{91}
+	return file_messages_peer_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *ReadState) GetFallback() ReadFallback {
@@ -7943,7 +8065,7 @@ type SlotRead struct {
 
 func (x *SlotRead) Reset() {
 	*x = SlotRead{}
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7955,7 +8077,7 @@ func (x *SlotRead) String() string {
 func (*SlotRead) ProtoMessage() {}
 
 func (x *SlotRead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[92]
+	mi := &file_messages_peer_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7968,7 +8090,7 @@ func (x *SlotRead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotRead.ProtoReflect.Descriptor instead.
 func (*SlotRead) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{92}
+	return file_messages_peer_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SlotRead) GetStart() *Start {
@@ -8000,7 +8122,7 @@ type ReadOutcome struct {
 
 func (x *ReadOutcome) Reset() {
 	*x = ReadOutcome{}
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8012,7 +8134,7 @@ func (x *ReadOutcome) String() string {
 func (*ReadOutcome) ProtoMessage() {}
 
 func (x *ReadOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[93]
+	mi := &file_messages_peer_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8025,7 +8147,7 @@ func (x *ReadOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadOutcome.ProtoReflect.Descriptor instead.
 func (*ReadOutcome) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{93}
+	return file_messages_peer_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ReadOutcome) GetStatus() ReadOutcome_Status {
@@ -8083,7 +8205,7 @@ type OpenReadQuery struct {
 
 func (x *OpenReadQuery) Reset() {
 	*x = OpenReadQuery{}
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8095,7 +8217,7 @@ func (x *OpenReadQuery) String() string {
 func (*OpenReadQuery) ProtoMessage() {}
 
 func (x *OpenReadQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[94]
+	mi := &file_messages_peer_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8108,7 +8230,7 @@ func (x *OpenReadQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenReadQuery.ProtoReflect.Descriptor instead.
 func (*OpenReadQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{94}
+	return file_messages_peer_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *OpenReadQuery) GetCall() []byte {
@@ -8149,7 +8271,7 @@ type NotificationsQuery struct {
 
 func (x *NotificationsQuery) Reset() {
 	*x = NotificationsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8161,7 +8283,7 @@ func (x *NotificationsQuery) String() string {
 func (*NotificationsQuery) ProtoMessage() {}
 
 func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[95]
+	mi := &file_messages_peer_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8174,7 +8296,7 @@ func (x *NotificationsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NotificationsQuery.ProtoReflect.Descriptor instead.
 func (*NotificationsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{95}
+	return file_messages_peer_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *NotificationsQuery) GetProcessor() string {
@@ -8245,7 +8367,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8257,7 +8379,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[96]
+	mi := &file_messages_peer_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8270,7 +8392,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{96}
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -8356,7 +8478,7 @@ type CodeQuery struct {
 
 func (x *CodeQuery) Reset() {
 	*x = CodeQuery{}
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8368,7 +8490,7 @@ func (x *CodeQuery) String() string {
 func (*CodeQuery) ProtoMessage() {}
 
 func (x *CodeQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[97]
+	mi := &file_messages_peer_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8381,7 +8503,7 @@ func (x *CodeQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeQuery.ProtoReflect.Descriptor instead.
 func (*CodeQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{97}
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *CodeQuery) GetProcessor() string {
@@ -8424,7 +8546,7 @@ type CodeRequest struct {
 
 func (x *CodeRequest) Reset() {
 	*x = CodeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8436,7 +8558,7 @@ func (x *CodeRequest) String() string {
 func (*CodeRequest) ProtoMessage() {}
 
 func (x *CodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8449,7 +8571,7 @@ func (x *CodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeRequest.ProtoReflect.Descriptor instead.
 func (*CodeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *CodeRequest) GetQuery() *CodeQuery {
@@ -8486,7 +8608,7 @@ type StoredCode struct {
 
 func (x *StoredCode) Reset() {
 	*x = StoredCode{}
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8498,7 +8620,7 @@ func (x *StoredCode) String() string {
 func (*StoredCode) ProtoMessage() {}
 
 func (x *StoredCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8511,7 +8633,7 @@ func (x *StoredCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCode.ProtoReflect.Descriptor instead.
 func (*StoredCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *StoredCode) GetPackSize() uint64 {
@@ -8554,7 +8676,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8566,7 +8688,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8579,7 +8701,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+	return file_messages_peer_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -8613,7 +8735,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8625,7 +8747,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8638,7 +8760,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+	return file_messages_peer_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -8662,7 +8784,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8674,7 +8796,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8687,7 +8809,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{102}
+	return file_messages_peer_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -8737,7 +8859,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8749,7 +8871,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8762,7 +8884,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{103}
+	return file_messages_peer_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -8790,7 +8912,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8802,7 +8924,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8815,7 +8937,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{104}
+	return file_messages_peer_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -8844,7 +8966,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8856,7 +8978,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8869,7 +8991,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{105}
+	return file_messages_peer_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -8910,7 +9032,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8922,7 +9044,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8935,7 +9057,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{106}
+	return file_messages_peer_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -9011,7 +9133,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9023,7 +9145,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9036,7 +9158,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{107}
+	return file_messages_peer_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -9064,7 +9186,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9076,7 +9198,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9089,7 +9211,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{108}
+	return file_messages_peer_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -9135,7 +9257,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9147,7 +9269,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9160,7 +9282,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{109}
+	return file_messages_peer_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -9308,7 +9430,7 @@ type ExternalStatus struct {
 
 func (x *ExternalStatus) Reset() {
 	*x = ExternalStatus{}
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9320,7 +9442,7 @@ func (x *ExternalStatus) String() string {
 func (*ExternalStatus) ProtoMessage() {}
 
 func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9333,7 +9455,7 @@ func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalStatus.ProtoReflect.Descriptor instead.
 func (*ExternalStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{110}
+	return file_messages_peer_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ExternalStatus) GetReady() bool {
@@ -9368,7 +9490,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[111]
+	mi := &file_messages_peer_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9380,7 +9502,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[111]
+	mi := &file_messages_peer_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9393,7 +9515,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{111}
+	return file_messages_peer_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -9427,7 +9549,7 @@ type WorkerProbeRequest struct {
 
 func (x *WorkerProbeRequest) Reset() {
 	*x = WorkerProbeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[112]
+	mi := &file_messages_peer_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9439,7 +9561,7 @@ func (x *WorkerProbeRequest) String() string {
 func (*WorkerProbeRequest) ProtoMessage() {}
 
 func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[112]
+	mi := &file_messages_peer_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9452,7 +9574,7 @@ func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerProbeRequest.ProtoReflect.Descriptor instead.
 func (*WorkerProbeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{112}
+	return file_messages_peer_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *WorkerProbeRequest) GetBoot() uint64 {
@@ -9473,7 +9595,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[113]
+	mi := &file_messages_peer_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9485,7 +9607,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[113]
+	mi := &file_messages_peer_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9498,7 +9620,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{113}
+	return file_messages_peer_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -9534,7 +9656,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[114]
+	mi := &file_messages_peer_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9546,7 +9668,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[114]
+	mi := &file_messages_peer_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9559,7 +9681,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{114}
+	return file_messages_peer_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -9659,7 +9781,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[115]
+	mi := &file_messages_peer_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9671,7 +9793,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[115]
+	mi := &file_messages_peer_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9684,7 +9806,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{115}
+	return file_messages_peer_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -9719,7 +9841,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[116]
+	mi := &file_messages_peer_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9731,7 +9853,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[116]
+	mi := &file_messages_peer_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9744,7 +9866,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{116}
+	return file_messages_peer_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -9772,7 +9894,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[117]
+	mi := &file_messages_peer_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9784,7 +9906,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[117]
+	mi := &file_messages_peer_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9797,7 +9919,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{117}
+	return file_messages_peer_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -9832,7 +9954,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[118]
+	mi := &file_messages_peer_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9844,7 +9966,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[118]
+	mi := &file_messages_peer_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9857,7 +9979,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{118}
+	return file_messages_peer_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -9887,7 +10009,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[119]
+	mi := &file_messages_peer_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9899,7 +10021,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[119]
+	mi := &file_messages_peer_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9912,7 +10034,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{119}
+	return file_messages_peer_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -9953,7 +10075,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[120]
+	mi := &file_messages_peer_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9965,7 +10087,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[120]
+	mi := &file_messages_peer_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9978,7 +10100,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{120}
+	return file_messages_peer_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -10008,7 +10130,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[121]
+	mi := &file_messages_peer_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10020,7 +10142,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[121]
+	mi := &file_messages_peer_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10033,7 +10155,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{121}
+	return file_messages_peer_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -10063,7 +10185,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[122]
+	mi := &file_messages_peer_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10075,7 +10197,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[122]
+	mi := &file_messages_peer_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10088,7 +10210,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{122}
+	return file_messages_peer_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -10129,7 +10251,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[123]
+	mi := &file_messages_peer_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10141,7 +10263,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[123]
+	mi := &file_messages_peer_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10154,7 +10276,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{123}
+	return file_messages_peer_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -10182,7 +10304,7 @@ type StoredExpectations struct {
 
 func (x *StoredExpectations) Reset() {
 	*x = StoredExpectations{}
-	mi := &file_messages_peer_proto_msgTypes[124]
+	mi := &file_messages_peer_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10194,7 +10316,7 @@ func (x *StoredExpectations) String() string {
 func (*StoredExpectations) ProtoMessage() {}
 
 func (x *StoredExpectations) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[124]
+	mi := &file_messages_peer_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10207,7 +10329,7 @@ func (x *StoredExpectations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredExpectations.ProtoReflect.Descriptor instead.
 func (*StoredExpectations) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{124}
+	return file_messages_peer_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *StoredExpectations) GetSockets() []string {
@@ -10241,7 +10363,7 @@ type ClassRoute struct {
 
 func (x *ClassRoute) Reset() {
 	*x = ClassRoute{}
-	mi := &file_messages_peer_proto_msgTypes[125]
+	mi := &file_messages_peer_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10253,7 +10375,7 @@ func (x *ClassRoute) String() string {
 func (*ClassRoute) ProtoMessage() {}
 
 func (x *ClassRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[125]
+	mi := &file_messages_peer_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10266,7 +10388,7 @@ func (x *ClassRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassRoute.ProtoReflect.Descriptor instead.
 func (*ClassRoute) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{125}
+	return file_messages_peer_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ClassRoute) GetClass() string {
@@ -10362,7 +10484,7 @@ type ClassMove struct {
 
 func (x *ClassMove) Reset() {
 	*x = ClassMove{}
-	mi := &file_messages_peer_proto_msgTypes[126]
+	mi := &file_messages_peer_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10374,7 +10496,7 @@ func (x *ClassMove) String() string {
 func (*ClassMove) ProtoMessage() {}
 
 func (x *ClassMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[126]
+	mi := &file_messages_peer_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10387,7 +10509,7 @@ func (x *ClassMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassMove.ProtoReflect.Descriptor instead.
 func (*ClassMove) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{126}
+	return file_messages_peer_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ClassMove) GetRoute() *Route {
@@ -10572,7 +10694,7 @@ type LargeActor struct {
 
 func (x *LargeActor) Reset() {
 	*x = LargeActor{}
-	mi := &file_messages_peer_proto_msgTypes[127]
+	mi := &file_messages_peer_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10584,7 +10706,7 @@ func (x *LargeActor) String() string {
 func (*LargeActor) ProtoMessage() {}
 
 func (x *LargeActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[127]
+	mi := &file_messages_peer_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10597,7 +10719,7 @@ func (x *LargeActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LargeActor.ProtoReflect.Descriptor instead.
 func (*LargeActor) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{127}
+	return file_messages_peer_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *LargeActor) GetActor() *MovedActor {
@@ -10658,7 +10780,7 @@ type ActorTransit struct {
 
 func (x *ActorTransit) Reset() {
 	*x = ActorTransit{}
-	mi := &file_messages_peer_proto_msgTypes[128]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10670,7 +10792,7 @@ func (x *ActorTransit) String() string {
 func (*ActorTransit) ProtoMessage() {}
 
 func (x *ActorTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[128]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10683,7 +10805,7 @@ func (x *ActorTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorTransit.ProtoReflect.Descriptor instead.
 func (*ActorTransit) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{128}
+	return file_messages_peer_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ActorTransit) GetLeaves() uint32 {
@@ -10782,7 +10904,7 @@ type MoveQuery struct {
 
 func (x *MoveQuery) Reset() {
 	*x = MoveQuery{}
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10794,7 +10916,7 @@ func (x *MoveQuery) String() string {
 func (*MoveQuery) ProtoMessage() {}
 
 func (x *MoveQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10807,7 +10929,7 @@ func (x *MoveQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQuery.ProtoReflect.Descriptor instead.
 func (*MoveQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{129}
+	return file_messages_peer_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *MoveQuery) GetProcessor() string {
@@ -10841,7 +10963,7 @@ type AppliedQuery struct {
 
 func (x *AppliedQuery) Reset() {
 	*x = AppliedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[130]
+	mi := &file_messages_peer_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10853,7 +10975,7 @@ func (x *AppliedQuery) String() string {
 func (*AppliedQuery) ProtoMessage() {}
 
 func (x *AppliedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[130]
+	mi := &file_messages_peer_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10866,7 +10988,7 @@ func (x *AppliedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedQuery.ProtoReflect.Descriptor instead.
 func (*AppliedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{130}
+	return file_messages_peer_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *AppliedQuery) GetSender() uint32 {
@@ -10900,7 +11022,7 @@ type ShardMove struct {
 
 func (x *ShardMove) Reset() {
 	*x = ShardMove{}
-	mi := &file_messages_peer_proto_msgTypes[131]
+	mi := &file_messages_peer_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10912,7 +11034,7 @@ func (x *ShardMove) String() string {
 func (*ShardMove) ProtoMessage() {}
 
 func (x *ShardMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[131]
+	mi := &file_messages_peer_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10925,7 +11047,7 @@ func (x *ShardMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardMove.ProtoReflect.Descriptor instead.
 func (*ShardMove) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{131}
+	return file_messages_peer_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ShardMove) GetVersion() uint32 {
@@ -11576,7 +11698,17 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\bmanifest\x18\x03 \x01(\v2\x11.flow.v1.ManifestR\bmanifest\x12\x18\n" +
 	"\arefusal\x18\x04 \x01(\tR\arefusal\x12&\n" +
 	"\x04held\x18\xd2\x01 \x01(\v2\x11.flow.v1.ManifestR\x04held\x12\x15\n" +
-	"\x05prune\x18\xe8\a \x01(\bR\x05prune\"b\n" +
+	"\x05prune\x18\xe8\a \x01(\bR\x05prune\"\x9a\x01\n" +
+	"\x0eStoredBindings\x12%\n" +
+	"\x06topics\x18\x01 \x03(\v2\r.flow.v1.BindR\x06topics\x12\x14\n" +
+	"\x05holds\x18\x02 \x01(\bR\x05holds\x12-\n" +
+	"\aawaited\x18\x03 \x03(\v2\x13.flow.v1.DeliveriesR\aawaited\x12\x1c\n" +
+	"\tdeploying\x18\x04 \x01(\bR\tdeploying\">\n" +
+	"\bDeployer\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x1e\n" +
+	"\n" +
+	"privileges\x18\x02 \x03(\tR\n" +
+	"privileges\"b\n" +
 	"\fPreviousCode\x12!\n" +
 	"\x04code\x18\x01 \x01(\v2\r.flow.v1.CodeR\x04code\x12/\n" +
 	"\tfunctions\x18\x02 \x03(\v2\x11.flow.v1.FunctionR\tfunctions\"\xa1\x02\n" +
@@ -11987,7 +12119,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 141)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 143)
 var file_messages_peer_proto_goTypes = []any{
 	(ReadFallback)(0),               // 0: flow.v1.ReadFallback
 	(MoveStage)(0),                  // 1: flow.v1.MoveStage
@@ -12074,137 +12206,140 @@ var file_messages_peer_proto_goTypes = []any{
 	(*PrintedQuery)(nil),            // 82: flow.v1.PrintedQuery
 	(*PrintedAnswer)(nil),           // 83: flow.v1.PrintedAnswer
 	(*StagedManifest)(nil),          // 84: flow.v1.StagedManifest
-	(*PreviousCode)(nil),            // 85: flow.v1.PreviousCode
-	(*ValueHistory)(nil),            // 86: flow.v1.ValueHistory
-	(*ValueReview)(nil),             // 87: flow.v1.ValueReview
-	(*StoredVersions)(nil),          // 88: flow.v1.StoredVersions
-	(*StoredVersion)(nil),           // 89: flow.v1.StoredVersion
-	(*MapQuery)(nil),                // 90: flow.v1.MapQuery
-	(*ReadQuery)(nil),               // 91: flow.v1.ReadQuery
-	(*ReadPlan)(nil),                // 92: flow.v1.ReadPlan
-	(*ReadSlot)(nil),                // 93: flow.v1.ReadSlot
-	(*ReadState)(nil),               // 94: flow.v1.ReadState
-	(*SlotRead)(nil),                // 95: flow.v1.SlotRead
-	(*ReadOutcome)(nil),             // 96: flow.v1.ReadOutcome
-	(*OpenReadQuery)(nil),           // 97: flow.v1.OpenReadQuery
-	(*NotificationsQuery)(nil),      // 98: flow.v1.NotificationsQuery
-	(*ActorsQuery)(nil),             // 99: flow.v1.ActorsQuery
-	(*CodeQuery)(nil),               // 100: flow.v1.CodeQuery
-	(*CodeRequest)(nil),             // 101: flow.v1.CodeRequest
-	(*StoredCode)(nil),              // 102: flow.v1.StoredCode
-	(*PinsQuery)(nil),               // 103: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 104: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 105: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 106: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 107: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 108: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 109: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 110: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 111: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 112: flow.v1.WorkerView
-	(*ExternalStatus)(nil),          // 113: flow.v1.ExternalStatus
-	(*WorkerAssignment)(nil),        // 114: flow.v1.WorkerAssignment
-	(*WorkerProbeRequest)(nil),      // 115: flow.v1.WorkerProbeRequest
-	(*WorkerLeaveRequest)(nil),      // 116: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 117: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 118: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 119: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 120: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 121: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 122: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 123: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 124: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 125: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 126: flow.v1.LeaseStatus
-	(*StoredExpectations)(nil),      // 127: flow.v1.StoredExpectations
-	(*ClassRoute)(nil),              // 128: flow.v1.ClassRoute
-	(*ClassMove)(nil),               // 129: flow.v1.ClassMove
-	(*LargeActor)(nil),              // 130: flow.v1.LargeActor
-	(*ActorTransit)(nil),            // 131: flow.v1.ActorTransit
-	(*MoveQuery)(nil),               // 132: flow.v1.MoveQuery
-	(*AppliedQuery)(nil),            // 133: flow.v1.AppliedQuery
-	(*ShardMove)(nil),               // 134: flow.v1.ShardMove
-	nil,                             // 135: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 136: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 137: flow.v1.WorkflowStanding.ToComeEntry
-	nil,                             // 138: flow.v1.ClassMove.SentToEntry
-	nil,                             // 139: flow.v1.ClassMove.ReceivedFromEntry
-	nil,                             // 140: flow.v1.ClassMove.ReleasedToEntry
-	nil,                             // 141: flow.v1.ClassMove.ReleasedFromEntry
-	nil,                             // 142: flow.v1.ShardMove.ReleasedToEntry
-	nil,                             // 143: flow.v1.ShardMove.ReleasedFromEntry
-	(*Reply)(nil),                   // 144: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 145: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 146: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 147: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 148: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 149: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 150: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 151: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 152: flow.v1.RepairCall
-	(*ListLimitsRequest)(nil),       // 153: flow.v1.ListLimitsRequest
-	(*ListAnswersRequest)(nil),      // 154: flow.v1.ListAnswersRequest
-	(*GetDemandRequest)(nil),        // 155: flow.v1.GetDemandRequest
-	(*Parcel)(nil),                  // 156: flow.v1.Parcel
-	(*Sight)(nil),                   // 157: flow.v1.Sight
-	(CallState)(0),                  // 158: flow.v1.CallState
-	(*Progress)(nil),                // 159: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 160: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 161: flow.v1.DeadLetter
-	(*Call)(nil),                    // 162: flow.v1.Call
-	(*Gate)(nil),                    // 163: flow.v1.Gate
-	(*ScheduleState)(nil),           // 164: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 165: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 166: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 167: flow.v1.Replies
-	(*SinkProgress)(nil),            // 168: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 169: flow.v1.SourceReport
-	(*Pressure)(nil),                // 170: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 171: flow.v1.ListMailboxesResponse
-	(*ListLimitsResponse)(nil),      // 172: flow.v1.ListLimitsResponse
-	(*ListActorsResponse)(nil),      // 173: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 174: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 175: flow.v1.Journal
-	(*MapPage)(nil),                 // 176: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 177: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 178: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 179: flow.v1.BlobRecords
-	(*Recording)(nil),               // 180: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 181: flow.v1.CanaryCounts
-	(*ListAnswersResponse)(nil),     // 182: flow.v1.ListAnswersResponse
-	(*Stay)(nil),                    // 183: flow.v1.Stay
-	(*EraseActor)(nil),              // 184: flow.v1.EraseActor
-	(*ActorData)(nil),               // 185: flow.v1.ActorData
-	(*GroupLoad)(nil),               // 186: flow.v1.GroupLoad
-	(*Start)(nil),                   // 187: flow.v1.Start
-	(*Enqueue)(nil),                 // 188: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 189: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 190: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 191: flow.v1.Notice
-	(*LogPlace)(nil),                // 192: flow.v1.LogPlace
-	(*Manifest)(nil),                // 193: flow.v1.Manifest
-	(*Code)(nil),                    // 194: flow.v1.Code
-	(*Function)(nil),                // 195: flow.v1.Function
-	(*ValuePeriod)(nil),             // 196: flow.v1.ValuePeriod
-	(*MissingMethod)(nil),           // 197: flow.v1.MissingMethod
-	(*MapRange)(nil),                // 198: flow.v1.MapRange
-	(*MapInfo)(nil),                 // 199: flow.v1.MapInfo
-	(*Failure)(nil),                 // 200: flow.v1.Failure
-	(*ActorFilter)(nil),             // 201: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 202: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 203: flow.v1.Object
-	(*Repository)(nil),              // 204: flow.v1.Repository
-	(*SetUpload)(nil),               // 205: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 206: flow.v1.BlobRecord
-	(*KeyRules)(nil),                // 207: flow.v1.KeyRules
-	(*Route)(nil),                   // 208: flow.v1.Route
-	(*MovedActor)(nil),              // 209: flow.v1.MovedActor
-	(*Deliveries)(nil),              // 210: flow.v1.Deliveries
+	(*StoredBindings)(nil),          // 85: flow.v1.StoredBindings
+	(*Deployer)(nil),                // 86: flow.v1.Deployer
+	(*PreviousCode)(nil),            // 87: flow.v1.PreviousCode
+	(*ValueHistory)(nil),            // 88: flow.v1.ValueHistory
+	(*ValueReview)(nil),             // 89: flow.v1.ValueReview
+	(*StoredVersions)(nil),          // 90: flow.v1.StoredVersions
+	(*StoredVersion)(nil),           // 91: flow.v1.StoredVersion
+	(*MapQuery)(nil),                // 92: flow.v1.MapQuery
+	(*ReadQuery)(nil),               // 93: flow.v1.ReadQuery
+	(*ReadPlan)(nil),                // 94: flow.v1.ReadPlan
+	(*ReadSlot)(nil),                // 95: flow.v1.ReadSlot
+	(*ReadState)(nil),               // 96: flow.v1.ReadState
+	(*SlotRead)(nil),                // 97: flow.v1.SlotRead
+	(*ReadOutcome)(nil),             // 98: flow.v1.ReadOutcome
+	(*OpenReadQuery)(nil),           // 99: flow.v1.OpenReadQuery
+	(*NotificationsQuery)(nil),      // 100: flow.v1.NotificationsQuery
+	(*ActorsQuery)(nil),             // 101: flow.v1.ActorsQuery
+	(*CodeQuery)(nil),               // 102: flow.v1.CodeQuery
+	(*CodeRequest)(nil),             // 103: flow.v1.CodeRequest
+	(*StoredCode)(nil),              // 104: flow.v1.StoredCode
+	(*PinsQuery)(nil),               // 105: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 106: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 107: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 108: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 109: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 110: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 111: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 112: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 113: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 114: flow.v1.WorkerView
+	(*ExternalStatus)(nil),          // 115: flow.v1.ExternalStatus
+	(*WorkerAssignment)(nil),        // 116: flow.v1.WorkerAssignment
+	(*WorkerProbeRequest)(nil),      // 117: flow.v1.WorkerProbeRequest
+	(*WorkerLeaveRequest)(nil),      // 118: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 119: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 120: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 121: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 122: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 123: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 124: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 125: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 126: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 127: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 128: flow.v1.LeaseStatus
+	(*StoredExpectations)(nil),      // 129: flow.v1.StoredExpectations
+	(*ClassRoute)(nil),              // 130: flow.v1.ClassRoute
+	(*ClassMove)(nil),               // 131: flow.v1.ClassMove
+	(*LargeActor)(nil),              // 132: flow.v1.LargeActor
+	(*ActorTransit)(nil),            // 133: flow.v1.ActorTransit
+	(*MoveQuery)(nil),               // 134: flow.v1.MoveQuery
+	(*AppliedQuery)(nil),            // 135: flow.v1.AppliedQuery
+	(*ShardMove)(nil),               // 136: flow.v1.ShardMove
+	nil,                             // 137: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 138: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 139: flow.v1.WorkflowStanding.ToComeEntry
+	nil,                             // 140: flow.v1.ClassMove.SentToEntry
+	nil,                             // 141: flow.v1.ClassMove.ReceivedFromEntry
+	nil,                             // 142: flow.v1.ClassMove.ReleasedToEntry
+	nil,                             // 143: flow.v1.ClassMove.ReleasedFromEntry
+	nil,                             // 144: flow.v1.ShardMove.ReleasedToEntry
+	nil,                             // 145: flow.v1.ShardMove.ReleasedFromEntry
+	(*Reply)(nil),                   // 146: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 147: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 148: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 149: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 150: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 151: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 152: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 153: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 154: flow.v1.RepairCall
+	(*ListLimitsRequest)(nil),       // 155: flow.v1.ListLimitsRequest
+	(*ListAnswersRequest)(nil),      // 156: flow.v1.ListAnswersRequest
+	(*GetDemandRequest)(nil),        // 157: flow.v1.GetDemandRequest
+	(*Parcel)(nil),                  // 158: flow.v1.Parcel
+	(*Sight)(nil),                   // 159: flow.v1.Sight
+	(CallState)(0),                  // 160: flow.v1.CallState
+	(*Progress)(nil),                // 161: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 162: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 163: flow.v1.DeadLetter
+	(*Call)(nil),                    // 164: flow.v1.Call
+	(*Gate)(nil),                    // 165: flow.v1.Gate
+	(*ScheduleState)(nil),           // 166: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 167: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 168: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 169: flow.v1.Replies
+	(*SinkProgress)(nil),            // 170: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 171: flow.v1.SourceReport
+	(*Pressure)(nil),                // 172: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 173: flow.v1.ListMailboxesResponse
+	(*ListLimitsResponse)(nil),      // 174: flow.v1.ListLimitsResponse
+	(*ListActorsResponse)(nil),      // 175: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 176: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 177: flow.v1.Journal
+	(*MapPage)(nil),                 // 178: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 179: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 180: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 181: flow.v1.BlobRecords
+	(*Recording)(nil),               // 182: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 183: flow.v1.CanaryCounts
+	(*ListAnswersResponse)(nil),     // 184: flow.v1.ListAnswersResponse
+	(*Stay)(nil),                    // 185: flow.v1.Stay
+	(*EraseActor)(nil),              // 186: flow.v1.EraseActor
+	(*ActorData)(nil),               // 187: flow.v1.ActorData
+	(*GroupLoad)(nil),               // 188: flow.v1.GroupLoad
+	(*Start)(nil),                   // 189: flow.v1.Start
+	(*Enqueue)(nil),                 // 190: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 191: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 192: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 193: flow.v1.Notice
+	(*LogPlace)(nil),                // 194: flow.v1.LogPlace
+	(*Manifest)(nil),                // 195: flow.v1.Manifest
+	(*Bind)(nil),                    // 196: flow.v1.Bind
+	(*Deliveries)(nil),              // 197: flow.v1.Deliveries
+	(*Code)(nil),                    // 198: flow.v1.Code
+	(*Function)(nil),                // 199: flow.v1.Function
+	(*ValuePeriod)(nil),             // 200: flow.v1.ValuePeriod
+	(*MissingMethod)(nil),           // 201: flow.v1.MissingMethod
+	(*MapRange)(nil),                // 202: flow.v1.MapRange
+	(*MapInfo)(nil),                 // 203: flow.v1.MapInfo
+	(*Failure)(nil),                 // 204: flow.v1.Failure
+	(*ActorFilter)(nil),             // 205: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 206: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 207: flow.v1.Object
+	(*Repository)(nil),              // 208: flow.v1.Repository
+	(*SetUpload)(nil),               // 209: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 210: flow.v1.BlobRecord
+	(*KeyRules)(nil),                // 211: flow.v1.KeyRules
+	(*Route)(nil),                   // 212: flow.v1.Route
+	(*MovedActor)(nil),              // 213: flow.v1.MovedActor
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	144, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	146, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	26,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	145, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	147, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	27,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	28,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	29,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -12213,190 +12348,192 @@ var file_messages_peer_proto_depIdxs = []int32{
 	32,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	68,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	69,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	146, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	148, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	8,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	9,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	147, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	148, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	149, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	150, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	10,  // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	13,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	15,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	16,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	17,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	20,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	149, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	99,  // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	150, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	151, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	152, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
-	103, // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	153, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
-	100, // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	151, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	101, // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	152, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	153, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	154, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	105, // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	155, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
+	102, // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
 	38,  // 30: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
 	37,  // 31: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
 	42,  // 32: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
-	91,  // 33: flow.v1.QueryRequest.read:type_name -> flow.v1.ReadQuery
-	90,  // 34: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
-	98,  // 35: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
+	93,  // 33: flow.v1.QueryRequest.read:type_name -> flow.v1.ReadQuery
+	92,  // 34: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
+	100, // 35: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
 	74,  // 36: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
 	78,  // 37: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
 	80,  // 38: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
 	11,  // 39: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	118, // 40: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	119, // 41: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	106, // 42: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	120, // 40: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	121, // 41: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	108, // 42: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
 	25,  // 43: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	125, // 44: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	104, // 45: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	127, // 44: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	106, // 45: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
 	18,  // 46: flow.v1.QueryRequest.former_owner:type_name -> flow.v1.FormerOwnerQuery
-	133, // 47: flow.v1.QueryRequest.applied_from:type_name -> flow.v1.AppliedQuery
-	132, // 48: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
-	154, // 49: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
-	155, // 50: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	145, // 51: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	135, // 47: flow.v1.QueryRequest.applied_from:type_name -> flow.v1.AppliedQuery
+	134, // 48: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
+	156, // 49: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
+	157, // 50: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	147, // 51: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
 	12,  // 52: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
-	156, // 53: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
-	157, // 54: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	135, // 55: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	136, // 56: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	158, // 57: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	159, // 58: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	137, // 59: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	158, // 53: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
+	159, // 54: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	137, // 55: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	138, // 56: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	160, // 57: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	161, // 58: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	139, // 59: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
 	24,  // 60: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
 	21,  // 61: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	160, // 62: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	161, // 63: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	162, // 64: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	162, // 62: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	163, // 63: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	164, // 64: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
 	43,  // 65: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
 	44,  // 66: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	163, // 67: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	165, // 67: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
 	30,  // 68: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	164, // 69: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	166, // 69: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
 	35,  // 70: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
 	33,  // 71: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	165, // 72: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	166, // 73: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	167, // 74: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	168, // 75: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	169, // 76: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	170, // 77: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	167, // 72: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	168, // 73: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	169, // 74: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	170, // 75: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	171, // 76: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	172, // 77: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
 	14,  // 78: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
 	23,  // 79: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	171, // 80: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	172, // 81: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
-	173, // 82: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	174, // 83: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	175, // 84: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	144, // 85: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	105, // 86: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	102, // 87: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	173, // 80: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	174, // 81: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
+	175, // 82: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	176, // 83: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	177, // 84: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	146, // 85: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	107, // 86: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	104, // 87: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
 	39,  // 88: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
 	40,  // 89: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
 	42,  // 90: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	92,  // 91: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
-	176, // 92: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	177, // 93: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	94,  // 91: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
+	178, // 92: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	179, // 93: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
 	75,  // 94: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
 	79,  // 95: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
 	81,  // 96: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
 	12,  // 97: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	178, // 98: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	179, // 99: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	120, // 100: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	180, // 101: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	107, // 102: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	126, // 103: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	181, // 104: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	180, // 98: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	181, // 99: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	122, // 100: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	182, // 101: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	109, // 102: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	128, // 103: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	183, // 104: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
 	19,  // 105: flow.v1.QueryResponse.former_owner:type_name -> flow.v1.FormerOwnerAnswer
-	182, // 106: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
-	134, // 107: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
-	183, // 108: flow.v1.QueryResponse.stay:type_name -> flow.v1.Stay
-	184, // 109: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	184, // 110: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
-	185, // 111: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	184, // 106: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
+	136, // 107: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
+	185, // 108: flow.v1.QueryResponse.stay:type_name -> flow.v1.Stay
+	186, // 109: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	186, // 110: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
+	187, // 111: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
 	41,  // 112: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	162, // 113: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	186, // 114: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
-	162, // 115: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	162, // 116: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	187, // 117: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	164, // 113: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	188, // 114: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
+	164, // 115: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	164, // 116: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	189, // 117: flow.v1.Starts.starts:type_name -> flow.v1.Start
 	53,  // 118: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
 	53,  // 119: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	188, // 120: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	162, // 121: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	190, // 120: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	164, // 121: flow.v1.CallResponse.call:type_name -> flow.v1.Call
 	60,  // 122: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	189, // 123: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	190, // 124: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	191, // 125: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	191, // 123: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	192, // 124: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	193, // 125: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
 	76,  // 126: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
 	77,  // 127: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
 	77,  // 128: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
-	192, // 129: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	192, // 130: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	159, // 131: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	193, // 132: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	193, // 133: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	194, // 134: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	195, // 135: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	196, // 136: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
-	87,  // 137: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
-	195, // 138: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
-	195, // 139: flow.v1.ValueReview.before:type_name -> flow.v1.Function
-	195, // 140: flow.v1.ValueReview.after:type_name -> flow.v1.Function
-	193, // 141: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
-	196, // 142: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
-	89,  // 143: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	197, // 144: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
-	194, // 145: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	198, // 146: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	0,   // 147: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
-	187, // 148: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
-	93,  // 149: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
-	94,  // 150: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
-	0,   // 151: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
-	199, // 152: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
-	187, // 153: flow.v1.SlotRead.start:type_name -> flow.v1.Start
-	2,   // 154: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
-	200, // 155: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
-	0,   // 156: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
-	198, // 157: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
-	183, // 158: flow.v1.NotificationsQuery.stay:type_name -> flow.v1.Stay
-	201, // 159: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	100, // 160: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	194, // 161: flow.v1.Pin.code:type_name -> flow.v1.Code
-	202, // 162: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	110, // 163: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	110, // 164: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	190, // 165: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	203, // 166: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	204, // 167: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	114, // 168: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	203, // 169: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	113, // 170: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	203, // 171: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	203, // 172: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	203, // 173: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	205, // 174: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	206, // 175: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	207, // 176: flow.v1.ClassRoute.key:type_name -> flow.v1.KeyRules
-	208, // 177: flow.v1.ClassMove.route:type_name -> flow.v1.Route
-	1,   // 178: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
-	209, // 179: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
-	210, // 180: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
-	138, // 181: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
-	139, // 182: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
-	130, // 183: flow.v1.ClassMove.large:type_name -> flow.v1.LargeActor
-	140, // 184: flow.v1.ClassMove.released_to:type_name -> flow.v1.ClassMove.ReleasedToEntry
-	141, // 185: flow.v1.ClassMove.released_from:type_name -> flow.v1.ClassMove.ReleasedFromEntry
-	209, // 186: flow.v1.LargeActor.actor:type_name -> flow.v1.MovedActor
-	142, // 187: flow.v1.ShardMove.released_to:type_name -> flow.v1.ShardMove.ReleasedToEntry
-	143, // 188: flow.v1.ShardMove.released_from:type_name -> flow.v1.ShardMove.ReleasedFromEntry
-	22,  // 189: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	190, // [190:190] is the sub-list for method output_type
-	190, // [190:190] is the sub-list for method input_type
-	190, // [190:190] is the sub-list for extension type_name
-	190, // [190:190] is the sub-list for extension extendee
-	0,   // [0:190] is the sub-list for field type_name
+	194, // 129: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	194, // 130: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	161, // 131: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	195, // 132: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	195, // 133: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	196, // 134: flow.v1.StoredBindings.topics:type_name -> flow.v1.Bind
+	197, // 135: flow.v1.StoredBindings.awaited:type_name -> flow.v1.Deliveries
+	198, // 136: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	199, // 137: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	200, // 138: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
+	89,  // 139: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
+	199, // 140: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
+	199, // 141: flow.v1.ValueReview.before:type_name -> flow.v1.Function
+	199, // 142: flow.v1.ValueReview.after:type_name -> flow.v1.Function
+	195, // 143: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
+	200, // 144: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
+	91,  // 145: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	201, // 146: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
+	198, // 147: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	202, // 148: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	0,   // 149: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
+	189, // 150: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
+	95,  // 151: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
+	96,  // 152: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
+	0,   // 153: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
+	203, // 154: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
+	189, // 155: flow.v1.SlotRead.start:type_name -> flow.v1.Start
+	2,   // 156: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
+	204, // 157: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
+	0,   // 158: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
+	202, // 159: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
+	185, // 160: flow.v1.NotificationsQuery.stay:type_name -> flow.v1.Stay
+	205, // 161: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	102, // 162: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	198, // 163: flow.v1.Pin.code:type_name -> flow.v1.Code
+	206, // 164: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	112, // 165: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	112, // 166: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	192, // 167: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	207, // 168: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	208, // 169: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	116, // 170: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	207, // 171: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	115, // 172: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	207, // 173: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	207, // 174: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	207, // 175: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	209, // 176: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	210, // 177: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	211, // 178: flow.v1.ClassRoute.key:type_name -> flow.v1.KeyRules
+	212, // 179: flow.v1.ClassMove.route:type_name -> flow.v1.Route
+	1,   // 180: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
+	213, // 181: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
+	197, // 182: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
+	140, // 183: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
+	141, // 184: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
+	132, // 185: flow.v1.ClassMove.large:type_name -> flow.v1.LargeActor
+	142, // 186: flow.v1.ClassMove.released_to:type_name -> flow.v1.ClassMove.ReleasedToEntry
+	143, // 187: flow.v1.ClassMove.released_from:type_name -> flow.v1.ClassMove.ReleasedFromEntry
+	213, // 188: flow.v1.LargeActor.actor:type_name -> flow.v1.MovedActor
+	144, // 189: flow.v1.ShardMove.released_to:type_name -> flow.v1.ShardMove.ReleasedToEntry
+	145, // 190: flow.v1.ShardMove.released_from:type_name -> flow.v1.ShardMove.ReleasedFromEntry
+	22,  // 191: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	192, // [192:192] is the sub-list for method output_type
+	192, // [192:192] is the sub-list for method input_type
+	192, // [192:192] is the sub-list for extension type_name
+	192, // [192:192] is the sub-list for extension extendee
+	0,   // [0:192] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -12463,21 +12600,21 @@ func file_messages_peer_proto_init() {
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[35].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[63].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[96].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[114].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[98].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[116].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
 		(*WorkerCredentialRequest_SecretId)(nil),
 	}
-	file_messages_peer_proto_msgTypes[126].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[128].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   141,
+			NumMessages:   143,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

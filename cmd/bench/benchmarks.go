@@ -53,6 +53,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	calls.KafkaSource,
 	apps.Replay,
 	apps.Matches,
+	apps.Topics,
 	apps.StepLoads,
 	apps.StoredMaps,
 	python.CeleryLoads,

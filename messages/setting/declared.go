@@ -32,6 +32,9 @@ func Declared(f *messages.Function) (*messages.Socket, []string, error) {
 	if err := CheckBatch(f); err != nil {
 		return nil, nil, err
 	}
+	if _, err := TopicNames([]*messages.Function{f}); err != nil {
+		return nil, nil, err
+	}
 	for _, written := range f.GetSettings() {
 		if slices.Contains(notOfSocket, written.Name) || isKept(written) {
 			continue
@@ -88,7 +91,7 @@ func namesInCode() []string {
 }
 
 func isKept(s *messages.Setting) bool {
-	return IsOfIndex(s) || s.GetName() == limits || s.GetName() == messages.BatchSetting
+	return IsOfIndex(s) || s.GetName() == limits || s.GetName() == messages.BatchSetting || IsOfTopic(s)
 }
 
 // Kept returns the settings that stay with a function, because they do not belong to its socket.
@@ -102,7 +105,7 @@ func Kept(settings []*messages.Setting) (kept []*messages.Setting) {
 }
 
 // Resolve moves the settings of a manifest's functions, which workers report as text, into the
-// sockets that call those functions. The declarations of indexes and limits stay with the functions.
+// sockets that call those functions. The declarations of indexes, limits and topics stay with the functions.
 func Resolve(m *messages.Manifest) error {
 	declared := map[string]*messages.Socket{}
 	for _, f := range m.Functions {

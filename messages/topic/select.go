@@ -12,9 +12,10 @@ const (
 	Direct = "direct" // to the sockets whose binding is the routing key
 	Topic  = "topic"  // to the sockets whose binding, a pattern, matches it
 	Fanout = "fanout" // to all sockets, whatever it is
+	PubSub = "pubsub" // to the subscribers whose pattern matches it; code declares such a queue as a topic
 )
 
-// Types gives the types of queues.
+// Types returns the types of the queues that sockets can belong to.
 func Types() []string { return []string{Direct, Topic, Fanout} }
 
 const op = "publish"
@@ -22,6 +23,9 @@ const op = "publish"
 // Select gives those of a queue's sockets that take a routing key, or says why
 // what is published with it goes nowhere.
 func Select(q *messages.ConfigureQueue, bindings []*messages.Binding, key string) ([]*messages.Binding, *messages.Error) {
+	if q.Qtype == PubSub {
+		return subscribers(q.Name, bindings, key)
+	}
 	subject := "queue " + q.Name
 	if len(bindings) == 0 {
 		return nil, messages.Errorf(messages.NotFound, op, subject, "the queue has no sockets").WithHint("add a socket with --queue %s", q.Name)
@@ -45,6 +49,18 @@ func Select(q *messages.ConfigureQueue, bindings []*messages.Binding, key string
 			WithHint("%s", told(bindings))
 	}
 	return takers, nil
+}
+
+// subscribers returns the subscribers of a topic that match a routing key, which can be empty. There may be none.
+func subscribers(name string, bindings []*messages.Binding, key string) ([]*messages.Binding, *messages.Error) {
+	if key != "" {
+		if err := CheckKey(key); err != nil {
+			return nil, messages.Errorf(messages.Invalid, op, "topic "+name, "%v", err)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(bindings), func(b *messages.Binding) bool {
+		return b.Pattern != "" && b.Pattern != any && (key == "" || !Match(b.Pattern, key))
+	}), nil
 }
 
 // maxTold bounds the bindings that an error tells.

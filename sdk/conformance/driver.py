@@ -325,6 +325,14 @@ class Run:
         self.until(lambda: self.log.read_text().count("\n") >= len(action["effects"]) or all(call.done() for call in self.calls.values()))
         expect(self.log.read_text().splitlines(), action["effects"])
 
+    def do_lines(self, action: Action) -> None:
+        expect(sorted(self.log.read_text().splitlines()), action["lines"])
+
+    def do_dead(self, action: Action) -> None:
+        runs = {call.id for call in self.calls.values()}
+        letters = _client.current().ask("Tasks/ListDead", {"rows": 256}).get("letters", ())
+        expect(sorted(each["call"]["error"]["type"] for each in letters if each["call"].get("tracking") in runs), action["dead"])
+
     def do_entries(self, action: Action) -> None:
         shown = self.project.read("actor", "show", f"{self.project.language}.{action['of']}", action["actor"], "--map", action["map"])
         expect([[entry["key"], entry["value"]] for entry in shown["entries"]], action["entries"])
@@ -334,7 +342,7 @@ class Run:
         expect([json.loads(each["value"]) for each in page.get("notifications", ())], action["notifications"])
 
     def do_state(self, action: Action) -> None:
-        expect(self.project.read("actor", "show", f"{self.project.language}.{action['of']}", action["actor"])["state"], action["state"])
+        expect(self.project.read("actor", "show", f"{action.get('in', self.project.language)}.{action['of']}", action["actor"])["state"], action["state"])
 
 
 @contextlib.contextmanager

@@ -112,6 +112,8 @@ class External(Program):
         self.node = stack.enter_context(testing.node())
         stack.callback(self.stop)
         self.token = self.node.flowcli("add", "join-token", "go", "--processor", "go").strip()
+        for permission in ("ADD_QUEUE", "READ_SOCKET"):
+            self.node.flowcli("add", "privilege", "-p", "go", "-n", permission, "--on", "go.news")
         self.deploy("first")
 
     def flags(self) -> list[str]:

@@ -160,6 +160,9 @@ class LocalRun(Run):
     def do_tags(self, action: Action) -> None:
         expect([f"{key}={value}" for key, value in self.local.tags(self.call_of(action)).items()], action["tags"])
 
+    def do_dead(self, action: Action) -> None:
+        expect(sorted(error.type for error in self.local.dead_letters), action["dead"])
+
     def do_entries(self, action: Action) -> None:
         maps = self.scheduler.maps[f"python.{action['of']}", action["actor"]]
         expect(json.loads(maps.read({"map": action["map"]}))["entries"], action["entries"])

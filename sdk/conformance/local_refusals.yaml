@@ -23,6 +23,8 @@ always:
   "stalls: a durable call that has started cannot be resolved": repairing stalled calls
   "tags: a cached function sees only its run tags": the setting cache
   "tags: the API refuses invalid tags": the API method Tasks/Submit
+  "topics: a deployment changes a subscription, which gets no history": a node for deployments
+  "topics: invalid subscriptions fail the deployment": a node for deployments
 
 in ordinary tests:
   "batches: one poisoned member fails alone, given retries": the setting retries
@@ -32,6 +34,7 @@ in ordinary tests:
   "errors: other errors are retried after their delay": the setting retries
   "stalls: a parent waits for its stalled child": the setting retries
   "stalls: new code gets another attempt": the setting retries
+  "topics: per names a field of the message": the setting key_concurrency
 
 in crash tests:
   "stalls: a parent waits for its stalled child": repairing stalled calls

@@ -96,6 +96,7 @@ const (
 	workflowWalk = "TestWorkflowResultsMatchTheirSteps"
 	statefulWalk = "TestStatefulCallsKeepTheirGuarantees"
 	orderWalk    = "TestRepeatedRepairsChargeEachOrderOnce"
+	topicWalk    = "TestEachSubscriberGetsEachCommittedMessage"
 	metricsWalk  = "TestMetricRowsSumToTheCompletions"
 
 	socketSinkWalk = "TestSocketSinkMakesOneCallForEachMatchingEnd"
@@ -211,6 +212,9 @@ func mutations() []mutation {
 		{bug: plant.BaseUnchecked, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.SubmitOnFailure, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.NotifyOnFailure, pkg: "sim/checkers", test: statefulWalk},
+		{bug: plant.PublishOnFailure, pkg: "sim/checkers", test: topicWalk},
+		{bug: plant.SwitchBeforeBind, pkg: "sim/checkers", test: topicWalk},
+		{bug: plant.DeliveryByOldRoute, pkg: "sim/checkers", test: topicWalk},
 		{bug: plant.ReminderLosesTags, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.StaleTagIndex, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.MapReadIgnoresTag, pkg: "sim/checkers", test: statefulWalk},

@@ -165,6 +165,8 @@ func Label(r *messages.Request) string {
 		return "a cancellation"
 	case messages.RequestKind_REQUEST_STEP:
 		return "step " + r.Target
+	case messages.RequestKind_REQUEST_PUBLISH:
+		return "a message to topic " + r.Target
 	case messages.RequestKind_REQUEST_ASK:
 		return "an ask for the event " + r.Event
 	case messages.RequestKind_REQUEST_ANSWER, messages.RequestKind_REQUEST_ANSWER_SOCKET:

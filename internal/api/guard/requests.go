@@ -10,10 +10,10 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// An allowedCall is a socket that a processor may call.
+// An allowedCall is a socket that a processor may call, or a topic that it may publish to.
 type allowedCall struct {
-	processor, socket string
-	external          bool
+	processor, socket, topic string
+	external                 bool
 }
 
 // AllowRequest returns an error if a processor's actors and durable functions may not submit a call
@@ -23,7 +23,7 @@ func (g *Guard) AllowRequest(ctx context.Context, processor string, request *mes
 	if !g.Closed() {
 		return nil
 	}
-	allowed, key := &g.latest.Load().allowed, allowedCall{processor, request.Socket, isExternal(ctx)}
+	allowed, key := &g.latest.Load().allowed, allowedCall{processor: processor, socket: request.Socket, external: isExternal(ctx)}
 	if request.Workflow == "" && allowed.get(key) {
 		return nil
 	}
@@ -34,6 +34,39 @@ func (g *Guard) AllowRequest(ctx context.Context, processor string, request *mes
 	if errors.Is(err, messages.Denied) { // a denial is recorded, so it must not come from an outdated model
 		g.catchUp(ctx)
 		err = g.allowRequest(ctx, processor, request)
+	}
+	return err
+}
+
+// AllowMessage is like AllowRequest for a message to a topic.
+func (g *Guard) AllowMessage(ctx context.Context, processor, topic string) error {
+	if !g.Closed() {
+		return nil
+	}
+	allowed, key := &g.latest.Load().allowed, allowedCall{processor: processor, topic: topic, external: isExternal(ctx)}
+	if allowed.get(key) {
+		return nil
+	}
+	err := g.allowMessage(ctx, processor, topic)
+	if err == nil {
+		allowed.set(key, true)
+	}
+	if errors.Is(err, messages.Denied) { // a denial is recorded, so it must not come from an outdated model
+		g.catchUp(ctx)
+		err = g.allowMessage(ctx, processor, topic)
+	}
+	return err
+}
+
+func (g *Guard) allowMessage(ctx context.Context, processor, topic string) error {
+	who, err := g.functionsOf(ctx, g.now(), processor)
+	if err != nil {
+		return err
+	}
+	err = g.has(ctx, who, access.Need{Any: []access.Right{access.RunTask}, Kind: messages.Kind_KIND_QUEUE, Name: topic})
+	if errors.Is(err, messages.NotFound) { // do not reveal whether it exists
+		return messages.Errorf(messages.Denied, "publish to", "topic "+topic, "%s lacks the permission %s", who.Name, access.RunTask).
+			WithHint("%s", who.grantHint(access.RunTask, []string{topic}))
 	}
 	return err
 }

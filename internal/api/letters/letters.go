@@ -184,8 +184,8 @@ func (s *Service) RedriveDead(ctx context.Context, request *connect.Request[mess
 	response := &messages.RedriveDeadResponse{}
 	err = s.eachLetter(ctx, op, request.Msg.Ids, func(ctx context.Context, group messages.GroupID, ids [][]byte) (*messages.Replies, error) {
 		return s.withoutSkipping(ctx, op, group, ids, func(ids [][]byte) (*messages.Replies, error) {
-			return s.withSuccessors(ctx, op, ids, func(ids [][]byte, successor string) (*messages.Replies, error) {
-				command := &messages.RedriveDead{Ids: ids, Owner: owner, Successor: successor}
+			return s.withSuccessors(ctx, op, ids, func(ids [][]byte, to successor) (*messages.Replies, error) {
+				command := &messages.RedriveDead{Ids: ids, Owner: owner, Successor: to.id, TopicPartition: to.topicPartition}
 				if request.Msg.DryRun {
 					return s.dryRunRedrive(ctx, group, command)
 				}

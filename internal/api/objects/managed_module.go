@@ -16,7 +16,7 @@ import (
 
 // needsImport reports whether only a worker can complete the parser's list of a module's functions.
 func needsImport(functions []*messages.Function) bool {
-	return slices.ContainsFunc(functions, func(f *messages.Function) bool { return f.IsPlaceholder() || setting.IsComputed(f) })
+	return setting.UsesTopics(functions) || slices.ContainsFunc(functions, func(f *messages.Function) bool { return f.IsPlaceholder() || setting.IsComputed(f) })
 }
 
 // declaresClasses reports whether only a worker can describe a function's types, and warn of unsupported ones.
@@ -33,7 +33,8 @@ func withoutPlaceholders(functions []*messages.Function) []*messages.Function {
 func (o *Service) declareSockets(ctx context.Context, command proto.Message) (err error) {
 	switch m := command.(type) {
 	case *messages.Create:
-		if p := m.Object.GetProcessor(); p.GetManageSockets() {
+		// Code with topics must not run before a worker has reported them.
+		if p := m.Object.GetProcessor(); p.GetManageSockets() && !setting.UsesTopics(m.Functions) {
 			m.Sockets, err = moduleSockets(p.Module, m.Functions)
 			// A worker adds these sockets, because the parser may not have seen their limits.
 			m.Sockets = slices.DeleteFunc(m.Sockets, func(s *messages.AppSocket) bool { return s.Socket.GetSharedLimit() != "" })

@@ -37,7 +37,10 @@ func (o *Service) ReviewManifest(ctx context.Context, review Review) error {
 		}
 		verdict.Retired = append(verdict.Retired, kept...)
 		var refusal *messages.Error
-		err = o.withForcedLoss(ctx, o.refuseStateLoss(ctx, "update", review.Processor, functions), review.Processor, slices.Concat(functions, retired))
+		if err = o.refuseStateLoss(ctx, "update", review.Processor, functions); err == nil {
+			err = o.refuseBacklogLoss(ctx, review.Processor, functions, verdict.Retired)
+		}
+		err = o.withForcedLoss(ctx, err, review.Processor, slices.Concat(functions, retired))
 		if errors.Is(err, messages.Conflict) && errors.As(err, &refusal) {
 			verdict.Refusal = refusal.Info()
 		} else if err != nil {

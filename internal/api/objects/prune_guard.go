@@ -2,6 +2,7 @@ package objects
 
 import (
 	"context"
+	"slices"
 
 	"github.com/elasticcode/flow/internal/shardquery"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -35,4 +36,28 @@ func (o *Service) keptFromPruning(ctx context.Context, processor *messages.Objec
 		}
 	}
 	return kept, err
+}
+
+// refuseBacklogLoss rejects code that prunes a subscriber whose messages are still waiting. The sockets of the
+// functions in kept stay.
+func (o *Service) refuseBacklogLoss(ctx context.Context, processor *messages.Object, functions []*messages.Function, kept []string) error {
+	var subscribers []*messages.Object
+	err := o.reads.View(ctx, func(view kv.View, _ uint64) error {
+		subscribers = slices.DeleteFunc(socketsWithout(view, processor, functions), func(socket *messages.Object) bool {
+			s := socket.GetSocket()
+			return len(s.Subscriptions) == 0 || slices.Contains(kept, s.Function) || !deployed.Prunes(view, processor)
+		})
+		return nil
+	})
+	for _, socket := range subscribers {
+		stats, err := shardquery.Stats(ctx, o.queryLatest, socket)
+		if err != nil {
+			return err
+		}
+		if stats.GetQueued() > 0 {
+			return messages.Errorf(messages.Conflict, "update", subjectOf(processor.Kind, processor.Name), "the new code removes the subscriber %s, which has a backlog of %d", socket.Name, stats.GetQueued()).
+				WithHint("first deploy the function without its subscription and let it finish, or use --force")
+		}
+	}
+	return err
 }

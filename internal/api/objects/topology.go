@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/topic"
@@ -55,6 +56,13 @@ func (o *Service) Topology(ctx context.Context, request *connect.Request[message
 	err = o.reads.Latest(bounded, nil, func(view kv.View, _ uint64) error {
 		if err := filter.names(view, op); err != nil {
 			return err
+		}
+		if queue, _ := model.Get(view, messages.Kind_KIND_QUEUE, m.Queue); topics.Is(queue) { // its subscribers belong to other queues
+			subscribers := subscriberIDs(view, queue.Name)
+			if known {
+				subscribers = slices.DeleteFunc(subscribers, func(id string) bool { return !slices.Contains(waiting, id) })
+			}
+			waiting, known, filter.Queue, m.Weighed = subscribers, true, "", false
 		}
 		var middle *messages.Object
 		if m.Around != "" { // search all sockets, even thousands
@@ -121,6 +129,13 @@ func (o *Service) Topology(ctx context.Context, request *connect.Request[message
 		return nil
 	})
 	return rpc.Respond(response, rpc.Annotate(ctx, err, op, subject))
+}
+
+func subscriberIDs(view kv.View, topic string) (ids []string) {
+	for _, socket := range topics.Subscribers(view, topic) {
+		ids = append(ids, socket.Id)
+	}
+	return ids
 }
 
 // among returns the sockets that match a filter and that the caller may see.
@@ -201,6 +216,7 @@ func describeSocket(view kv.View, s *messages.FlowSocket) {
 	queue, _ := model.Get(view, messages.Kind_KIND_QUEUE, spec.GetQueue())
 	s.Processor, s.Status, s.Queue, s.MaxLength, s.Function = processor.GetName(), processor.GetStatus(), queue.GetName(), queue.GetQueue().GetMaxLength(), spec.GetFunction()
 	s.QueueType, s.Binding, s.MaxLengthBytes = queue.GetQueue().GetQtype(), spec.GetBinding(), queue.GetQueue().GetMaxLengthBytes()
+	s.Subscriptions = spec.GetSubscriptions()
 	for _, argument := range model.TaskArguments(view, spec.GetTask()) {
 		s.Arguments = append(s.Arguments, argument.Name)
 		s.TakesAny = s.TakesAny || argument.GetArgument().GetKind() == messages.ArgumentKind_VAR_KEYWORD

@@ -66,7 +66,7 @@ func (r *reading) plugColumns() []Column {
 
 func queueColumns() []Column {
 	return []Column{
-		column("qtype", "text", "direct, topic or fanout", func(o object) any { return o.GetQueue().Qtype }),
+		column("qtype", "text", "direct, topic, fanout or pubsub", func(o object) any { return o.GetQueue().Qtype }),
 		column("durable", "boolean", "requested durability; calls are always stored on disk", func(o object) any { return o.GetQueue().Durable }),
 		column("reliable", "boolean", "likewise", func(o object) any { return o.GetQueue().Reliable }),
 		column("auto_delete", "boolean", "whether the queue is deleted when it is no longer used", func(o object) any { return o.GetQueue().AutoDelete }),

@@ -77,6 +77,7 @@ type Cache struct {
 	changed   <-chan struct{}     // closed: what is known is old
 	known     map[string]*Socket  // by the name or id that was asked for
 	functions map[string]function // by task
+	queues    map[string]*Queue   // by the name or id that was asked for
 }
 
 // NewCache makes a cache that knows no socket yet.
@@ -143,7 +144,7 @@ func (s *Cache) current(name string) (changed <-chan struct{}, known *Socket) {
 	defer s.mu.Unlock()
 	if s.changed == nil || wake.Closed(s.changed) {
 		s.changed = s.reads.Changed() // before any reading that is kept under it
-		s.known, s.functions = map[string]*Socket{}, map[string]function{}
+		s.known, s.functions, s.queues = map[string]*Socket{}, map[string]function{}, map[string]*Queue{}
 	}
 	return s.changed, s.known[name]
 }

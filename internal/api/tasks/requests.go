@@ -20,6 +20,7 @@ const opRequest = "submit to"
 // RequestGuard checks the permissions of a processor's account.
 type RequestGuard interface {
 	AllowRequest(ctx context.Context, processor string, request *messages.RunRequest) error
+	AllowMessage(ctx context.Context, processor, topic string) error
 	AllowEvent(ctx context.Context, processor, call, event string) (anyOwner bool, err error)
 	Closed() bool
 }
@@ -62,6 +63,9 @@ func (t *Service) resolveRequest(ctx context.Context, guard RequestGuard, from R
 	}
 	if r.Kind.Answers() {
 		return t.resolveAnswer(ctx, guard, from, r)
+	}
+	if r.Kind == messages.RequestKind_REQUEST_PUBLISH {
+		return t.resolveMessage(ctx, guard, from, r)
 	}
 	unwrap(r)
 	if err := checkOptions(r); err != nil {

@@ -152,12 +152,12 @@ function append(lists, key, value) {
 /** An event with the option reply handles its answer even if nothing awaits it. @param {Node} options */
 const mayReply = (options) => options && !options.properties?.every((/** @type {Node} */ p) => ['timeout', 'question'].includes(p.key?.name));
 
-/** Reports whether a module declares a task, a webhook, a durable function, an actor or a limit, or gives a step a limit. @param {Node} program */
+/** Reports whether a module declares a task, a webhook, a durable function, an actor, a limit or a topic, or gives a step a limit. @param {Node} program */
 exports.hasDeclaration = (program) => {
   const tree = new Tree(program);
   const isLimitedStep = (/** @type {Node} */ call) => tree.path(call.callee) === '.step' && call.arguments[2]?.properties?.some((/** @type {Node} */ p) => p.key?.name === 'sharedLimit');
   return [...tree.parents.keys()].some((node) =>
-    node.type === 'NewExpression' ? tree.path(node.callee) === '.Limit' : node.type === 'CallExpression' && (tree.path(node) === DECLARATION || isLimitedStep(node)));
+    node.type === 'NewExpression' ? ['.Limit', '.Topic'].includes(tree.path(node.callee) ?? '') : node.type === 'CallExpression' && (tree.path(node) === DECLARATION || isLimitedStep(node)));
 };
 
 /** Returns a message for each forgotten await. @param {Node} program @returns {string[]} */

@@ -7,6 +7,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/connectors"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
@@ -21,6 +22,7 @@ type plan struct {
 	networkPaused bool
 
 	queue   *destination            // set if the target is a queue
+	toTopic bool                    // that queue is a topic, so sockets has only the subscribers that can be full
 	sockets map[string]*destination // by name: the target, the queue's sockets, or those that rows may call
 	missing string                  // why there is no target to call
 }
@@ -44,12 +46,13 @@ func readPlan(network Network, view kv.View, id string) *plan {
 	if c, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, connection); ok && c.Status != model.Deleting {
 		p.connection = c
 	}
-	for _, socket := range p.findTarget(view) {
-		if checker := network.Socket(view, socket.Id); checker != nil && socket.Status != model.Deleting {
+	targets := p.findTarget(view)
+	for _, socket := range targets {
+		if checker := network.Socket(view, socket.Id); checker != nil && socket.Status != model.Deleting && (!p.toTopic || isBounded(view, socket)) {
 			p.sockets[socket.Name] = &destination{socket.Id, socket.Name, shard.Home(socket.GetSocket(), shard.Routing), model.Route(view, socket), checker}
 		}
 	}
-	if kind, name := p.Target(); len(p.sockets) == 0 {
+	if kind, name := p.Target(); len(p.sockets) == 0 && (!p.toTopic || len(targets) == 0) {
 		switch {
 		case p.queue != nil:
 			p.missing = fmt.Sprintf("queue %s has no sockets", name)
@@ -73,10 +76,20 @@ func (p *plan) findTarget(view kv.View) []*messages.Object {
 		return nil
 	}
 	p.queue = &destination{id: queue.Id, name: queue.Name, partition: messages.GroupID(queue.GetQueue().Partition)}
+	p.toTopic = topics.Is(queue)
 	if !outbox.Acknowledged(view, p.queue.partition, outbox.Last(view, p.queue.partition)) { // it may not know all routes yet
 		p.missing = "the queue's partition is being configured"
 	}
+	if p.toTopic {
+		return topics.Subscribers(view, queue.Name)
+	}
 	return connectors.SocketsOfQueue(view, queue)
+}
+
+// isBounded reports whether a socket's queue limits its mailbox.
+func isBounded(view kv.View, socket *messages.Object) bool {
+	queue, _ := model.Get(view, messages.Kind_KIND_QUEUE, socket.GetSocket().Queue)
+	return queue.GetQueue().GetMaxLength() > 0 || queue.GetQueue().GetMaxLengthBytes() > 0
 }
 
 func (p *plan) isOutbox() bool { return connectors.IsOutbox(p.connection) }

@@ -278,3 +278,10 @@ const (
 	LogEndIgnored        Bug = "log-end-ignored"        // a log may be shorter than its recorded end
 	ServesWhileForming   Bug = "serves-while-forming"   // a new network serves before its groups have three voters
 )
+
+// Bugs in topics.
+const (
+	PublishOnFailure   Bug = "publish-on-failure"    // a failed method's messages are published
+	SwitchBeforeBind   Bug = "switch-before-bind"    // new code starts calls before its topics know its subscriptions
+	DeliveryByOldRoute Bug = "delivery-by-old-route" // a topic sends to an actor's former owner after its own marker
+)

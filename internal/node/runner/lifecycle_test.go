@@ -107,7 +107,7 @@ func TestAgentReceivesOneCheckedManifest(t *testing.T) {
 			t.Errorf("%s: want one event with %q", c.frame, c.want)
 		}
 	}
-	if readyEvent(nil, failtest.Err).Err == nil {
+	if readyEvent(nil, nil, failtest.Err).Err == nil {
 		t.Error("a worker without a manifest is ready")
 	}
 }

@@ -23,12 +23,14 @@ func readModuleManifest(env *messages.Environment, text string, masked *mask) (*
 		return nil, fmt.Errorf("cannot read the module's functions: %w", err)
 	}
 	states := takeStateSchemas(slices.Concat(m.Functions, reported.Functions))
+	topics := setting.TakeTopics(reported.Functions)
 	for _, f := range reported.Functions {
 		m.Functions = mergeFunction(m.Functions, f, env.Language == messages.NodeJS)
 	}
 	if len(m.Functions) == 0 {
 		return nil, fmt.Errorf("module %s has no public function; imported functions are not deployed", env.Module)
 	}
+	m.Functions[0].Settings = append(m.Functions[0].Settings, topics...)
 	if at := slices.IndexFunc(m.Functions, setting.IsComputed); at >= 0 {
 		return nil, unreadSetting(m.Functions[at], reported.Functions)
 	}
@@ -64,7 +66,7 @@ func mergeFunction(parsed []*messages.Function, reported *messages.Function, dec
 		return parsed
 	}
 	for _, s := range reported.Settings {
-		if s.Name == "limits" { // the parser does not see the steps in other modules
+		if s.Name == "limits" || setting.IsOfTopic(s) { // the parser does not see the steps and decorators in other modules
 			parsed[at].Settings = append(parsed[at].Settings, s)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/internal/worker/contract"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/setting"
 )
 
 // process is a worker as package worker has it.
@@ -130,12 +131,12 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 			}
 			if ready, ok := e.(worker.Ready); ok && described.App == "" && described.Manifest != "" {
 				manifest, err := readModuleManifest(described, ready.Manifest, masked)
-				all = append(all, readyEvent(manifest, err))
+				all = append(all, readyEvent(described, manifest, err))
 				continue
 			}
 			if ready, ok := e.(worker.Ready); ok && ready.Manifest != "" {
 				manifest, err := w.readFirstFrame(ready.Manifest, masked)
-				all = append(all, readyEvent(manifest, err))
+				all = append(all, readyEvent(described, manifest, err))
 				continue
 			}
 			all = append(all, e)
@@ -157,7 +158,11 @@ func (w Workers) Start(ctx context.Context, env messages.Environment, events fun
 }
 
 // readyEvent returns the event for a worker's manifest.
-func readyEvent(m *messages.Manifest, err error) agent.Ready {
+func readyEvent(env *messages.Environment, m *messages.Manifest, err error) agent.Ready {
+	if err == nil && !env.Strict && setting.UsesTopics(m.Functions) { // the model would ignore them
+		err = messages.Errorf(messages.Invalid, "deploy", "", "topics need feature level %d, but this code was deployed below that level", messages.Level080).
+			WithHint("run `flowcli upgrade finish`, and then deploy a new commit")
+	}
 	if err != nil {
 		return agent.Ready{Err: err}
 	}

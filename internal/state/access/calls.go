@@ -56,7 +56,7 @@ func joinRun(run string) []Need {
 }
 
 func publish(m *messages.PublishRequest) []Need {
-	return append(owner(m.Owner), on(messages.Kind_KIND_QUEUE, m.Queue, RunTask))
+	return append(append(owner(m.Owner), joinRun(m.Tracking)...), on(messages.Kind_KIND_QUEUE, m.Queue, RunTask))
 }
 
 // owner requires the permission to assign an object to another user.

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/auditlog"
 	"github.com/elasticcode/flow/internal/state/model/rollouts"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/messages"
 )
@@ -85,7 +86,7 @@ func (c *change) applyOne(op string, m *messages.ModelChange) *messages.Error {
 func (c *change) deleteTogether(m *messages.Delete) *messages.Error {
 	force := m.Force
 	if o := store.Find(c, m.Kind, m.Name); o != nil && (m.Kind == messages.Kind_KIND_PROCESSOR || m.Kind == messages.Kind_KIND_QUEUE) {
-		force = force || len(c.PlugsOf(o)) == 0 && !c.hasLiveSocket(o)
+		force = force || len(c.PlugsOf(o)) == 0 && !c.hasLiveSocket(o) && !topics.Is(o)
 	}
 	return c.delete(&messages.Delete{Kind: m.Kind, Name: m.Name, Force: force})
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/servers"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/values"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/internal/state/outbox"
@@ -54,6 +55,7 @@ func Check(view kv.View) error {
 		k.of(fleet.Check),
 		k.of(classes.Check),
 		k.of(sharedlimits.Check),
+		k.of(topics.Check),
 		k.of(capacity.Check),
 	} {
 		if err := check(); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/pools"
 	"github.com/elasticcode/flow/internal/state/model/secrets"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/messages"
 )
@@ -68,9 +69,14 @@ func (c *change) Create(m *messages.Create) *messages.Error {
 	if fresh.Kind == messages.Kind_KIND_PROCESSOR {
 		pools.SetApart(c, nil, fresh, m.By)
 		if fresh.GetProcessor().ManageSockets && len(m.Sockets) > 0 {
-			return apps.CreateManaged(c, op, fresh, m)
+			refusal = apps.CreateManaged(c, op, fresh, m)
+		} else {
+			refusal = c.CreateProcessor(op, fresh, m.Functions)
 		}
-		return c.CreateProcessor(op, fresh, m.Functions)
+		if refusal == nil {
+			topics.RecordDeployer(c, nil, fresh, m.By)
+		}
+		return refusal
 	}
 	if t := fresh.GetJoinToken(); t != nil {
 		t.Parent = pools.ParentToken(c, m.By)

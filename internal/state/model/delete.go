@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/values"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/shard"
@@ -48,6 +49,9 @@ func (c *change) delete(m *messages.Delete) *messages.Error {
 				WithHint("delete them first, or use --force to delete them too")
 		}
 		if refusal := c.CheckUnplugged(op, o, m.Force); refusal != nil {
+			return refusal
+		}
+		if refusal := topics.Unsubscribe(c, op, o, m.Force); refusal != nil {
 			return refusal
 		}
 		c.DeletePlugs(c.PlugsOf(o))
@@ -123,6 +127,7 @@ func (c *change) DeleteSocket(o *messages.Object, force bool) {
 	o.Status, o.GetSocket().Deleting = Deleting, true
 	c.Save(o)
 	c.Unbind(o.GetSocket().Queue, o.Id)
+	topics.Rebind(c, o)
 	c.disappear(o, shard.All(o.GetSocket()), &messages.RemoveSocket{Socket: o.Id, Force: force})
 	if s := o.GetSocket(); s.Kind.Method() && shard.IsSharded(s) && WhyHome(c, o) != "" { // it may have kept its class at home
 		c.Reroute(store.Load(c, messages.Kind_KIND_PROCESSOR, s.Processor))
@@ -141,6 +146,7 @@ func (c *change) deleteProcessor(o *messages.Object) {
 	external.Delete(c, o)
 	shards.Forget(c, o.Id)
 	values.Forget(c, o.Id)
+	topics.Forget(c, o.Id)
 	store.DropRecord(c, store.Path(store.PreviousCodesPrefix, o.Id))
 	store.DropRecord(c, store.Path(store.ReplacedCodesPrefix, o.Id))
 	store.DropRecord(c, store.Path(store.DescribedClassesPrefix, o.Id))
@@ -204,6 +210,7 @@ func (c *change) acknowledged(m *messages.Delivered) {
 		}
 	}
 	shards.OpenPrepared(c)
+	topics.Advance(c)
 }
 
 // disappearing returns the objects whose removal a partition has not acknowledged yet.

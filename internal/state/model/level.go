@@ -117,6 +117,7 @@ func (c *change) RaiseLevel(m *messages.RaiseFeatureLevel) *messages.Error {
 			m.Level >= messages.LevelRollouts && store.Load(c, messages.Kind_KIND_TASK, socket.GetSocket().Task).GetTask().GetRetired() {
 			c.ConfigureSocket(socket)
 		}
+		c.rebind(socket) // from Level080 on, a binding has its owners
 	}
 	classes.AdoptIndexes(c)
 	wiring.RewiredAll(c, nil) // what is told of plugs may depend on the level

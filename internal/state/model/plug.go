@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/stable"
@@ -35,6 +36,9 @@ func (c *change) checkPlug(op string, o *messages.Object) *messages.Error {
 	}
 	queue, refusal := store.Living(c, op, o.Name, messages.Kind_KIND_QUEUE, cmp.Or(p.Queue, target.GetSocket().Queue))
 	if refusal != nil {
+		return refusal
+	}
+	if refusal := topics.CheckMember(op, o.Name, queue); refusal != nil {
 		return refusal
 	}
 	p.Source, p.Target, p.Queue, p.Processor = source.Id, target.Id, queue.Id, source.GetSocket().Processor

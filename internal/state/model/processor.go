@@ -19,6 +19,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/servers"
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -214,6 +215,9 @@ func processorConfiguration(c kv.View, o *messages.Object) *messages.ConfigurePr
 		configuration.Message = "" // it is about code that no call waits for
 	}
 	values.Configure(c, configuration)
+	if configuration.Status == Running && topics.Holds(c, o.Id) {
+		configuration.Status = Starting
+	}
 	if o.Status == Failed || o.Status == Stopped {
 		configuration.Status = o.Status // a processor that is not enabled is stopped, whatever was requested
 	}

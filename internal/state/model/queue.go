@@ -11,15 +11,17 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model/storage"
 	"github.com/elasticcode/flow/internal/state/model/store"
-	"github.com/elasticcode/flow/internal/state/shard"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/topic"
 )
 
 // checkNewQueue refuses what cannot be a queue, and gives it a home: the
-// partition with the fewest queues.
+// partition with the fewest queues, unless a topic names one.
 func (c *change) checkNewQueue(op string, o *messages.Object) *messages.Error {
-	o.GetQueue().Partition = uint32(c.Emptiest(o.Kind))
+	if _, partitions, _ := Network(c); !topics.Is(o) || o.GetQueue().Partition == 0 || o.GetQueue().Partition > partitions {
+		o.GetQueue().Partition = uint32(c.Emptiest(o.Kind))
+	}
 	o.GetQueue().UnusedSince = c.now
 	return c.checkQueue(op, o)
 }
@@ -30,7 +32,12 @@ func (c *change) checkQueue(op string, o *messages.Object) *messages.Error {
 	if q.Qtype == "" {
 		q.Qtype = topic.Direct
 	}
-	if !slices.Contains(topic.Types(), q.Qtype) {
+	if topics.Enabled(c) {
+		if refusal := topics.CheckQueue(c, op, o); refusal != nil {
+			return refusal
+		}
+	}
+	if isTopic := topics.Is(o) && topics.Enabled(c); !isTopic && !slices.Contains(topic.Types(), q.Qtype) {
 		return messages.Errorf(messages.Invalid, op, o.Name, "invalid queue type %q", q.Qtype).
 			WithHint("types are %s", strings.Join(topic.Types(), ", "))
 	}
@@ -80,7 +87,7 @@ func QueueConfiguration(view kv.View, o *messages.Object) *messages.ConfigureQue
 // published there, if that differs from what it was told last.
 func (c *change) bind(socket *messages.Object) {
 	queue := socket.GetSocket().Queue
-	m := &messages.Bind{Queue: queue, Binding: bindingOf(socket)}
+	m := &messages.Bind{Queue: queue, Binding: bindingOf(c, socket)}
 	key, value := store.BoundKey(queue, socket.Id), store.Encode(m.Binding)
 	if told, ok := c.Get(key); ok && bytes.Equal(told, value) {
 		return
@@ -89,13 +96,18 @@ func (c *change) bind(socket *messages.Object) {
 	c.Send(c.home(queue), m)
 }
 
-func bindingOf(socket *messages.Object) *messages.Binding {
-	return &messages.Binding{Socket: socket.Id, Name: socket.Name, Partition: uint32(shard.Home(socket.GetSocket(), shard.Queues)), Pattern: socket.GetSocket().Binding}
+func bindingOf(view kv.View, socket *messages.Object) *messages.Binding {
+	b := topics.BindingOf(view, socket)
+	b.Pattern = socket.GetSocket().Binding
+	return b
 }
 
 // Bindings gives what the sockets of a queue take of what is published to it, by
 // their names.
 func Bindings(view kv.View, queue *messages.Object) (found []*messages.Binding) {
+	if topics.Is(queue) {
+		return topics.Bindings(view, queue.Id)
+	}
 	first := store.BoundKey(queue.Id, "")
 	for k, value := range view.Scan(first, kv.PrefixEnd(first)) {
 		b := new(messages.Binding)
@@ -131,7 +143,7 @@ func (k checker) bindings() error {
 			continue
 		}
 		expected++
-		if told, _ := k.view.Get(store.BoundKey(o.GetSocket().Queue, o.Id)); !bytes.Equal(told, store.Encode(bindingOf(o))) {
+		if told, _ := k.view.Get(store.BoundKey(o.GetSocket().Queue, o.Id)); !bytes.Equal(told, store.Encode(bindingOf(k.view, o))) {
 			return fmt.Errorf("the binding of socket %s differs from the one that was last sent to its queue's partition", o.Name)
 		}
 	}

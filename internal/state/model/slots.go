@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/rollouts"
 	"github.com/elasticcode/flow/internal/state/model/scheduling"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/storedtext"
 	"github.com/elasticcode/flow/messages"
 )
@@ -183,6 +184,9 @@ func (c *change) processorStatus(o *messages.Object, deployments []*messages.Obj
 	if in(Running) >= 0 {
 		if status, message := c.untriedStatus(o); status != "" {
 			return status, message
+		}
+		if topics.Holds(c, o.Id) {
+			return Starting, "binding its subscriptions"
 		}
 		return Running, c.whyNotYet(o, deployments)
 	}

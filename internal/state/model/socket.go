@@ -10,6 +10,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/storage"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
@@ -20,6 +21,9 @@ import (
 func (c *change) CheckNewSocket(op string, o *messages.Object) *messages.Error {
 	s := o.GetSocket()
 	s.Deleting, s.Expected = false, s.Expected && !store.KnowsExpected(c)
+	if topics.Enabled(c) {
+		s.Subscriptions = nil
+	}
 	processor, refusal := store.Living(c, op, o.Name, messages.Kind_KIND_PROCESSOR, s.Processor)
 	if refusal != nil {
 		return refusal
@@ -93,6 +97,9 @@ func (c *change) checkSocket(op string, o *messages.Object) *messages.Error {
 // checkSocketQueue refuses a binding that does not fit the queue, and a socket
 // too many.
 func (c *change) checkSocketQueue(op string, o, queue *messages.Object) *messages.Error {
+	if refusal := topics.CheckMember(op, o.Name, queue); refusal != nil {
+		return refusal
+	}
 	if err := checkBinding(queue.GetQueue().Qtype, o.GetSocket().Binding); err != nil {
 		return messages.Errorf(messages.Invalid, op, o.Name, "binding to %s queue %s: %v", queue.GetQueue().Qtype, queue.Name, err)
 	}
@@ -126,7 +133,16 @@ func (c *change) ConfigureSocket(o *messages.Object) {
 	}
 	if rerouted {
 		shards.Announce(c, o)
+		c.rebind(o)
 	}
+}
+
+// rebind sends a socket's new route to its queue and its topics. A new socket is bound when it is configured.
+func (c *change) rebind(o *messages.Object) {
+	if _, isBound := c.Get(store.BoundKey(o.GetSocket().Queue, o.Id)); isBound {
+		c.bind(o)
+	}
+	topics.Rebind(c, o)
 }
 
 // IsWebhook reports whether timeouts wait for a socket's calls, and its answers count from their acceptance.
@@ -145,8 +161,11 @@ func socketConfiguration(view kv.View, w func() *wiring.Graph, o *messages.Objec
 		Wait: s.Wait, Correlate: s.Correlate, GateTimeout: s.GateTimeout, Overflow: s.Overflow,
 		Ratelimit: s.Ratelimit, NoRetry: s.NoRetry, Retention: storage.Retention(view, s, q), Route: store.Route(view, o),
 	}
-	if bounded := q.MaxLength > 0 || q.MaxLengthBytes > 0; bounded && messages.GroupID(q.Partition) != shard.Home(s, shard.Queues) {
-		m.Queue, m.QueuePartition = s.Queue, q.Partition
+	if bounded := q.MaxLength > 0 || q.MaxLengthBytes > 0; bounded {
+		home := shard.Home(s, shard.Queues)
+		if m.Topics = topics.Homes(view, s, home); messages.GroupID(q.Partition) != home {
+			m.Queue, m.QueuePartition = s.Queue, q.Partition
+		}
 	}
 	m.Paused = s.CallsPaused && FeatureLevel(view) >= messages.LevelSocketPause || IsExpected(view, o)
 	if mailboxes.SocketUsesStalls(s) && mailboxes.HasStalls(view) {

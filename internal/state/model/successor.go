@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/servers"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
 )
@@ -124,4 +125,5 @@ func (c *change) resendConfiguration() {
 			c.bind(o)
 		}
 	}
+	topics.Resend(c)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/storedtext"
 	"github.com/elasticcode/flow/messages"
 )
@@ -48,6 +49,9 @@ func (c *change) CheckFunctions(op string, processor *messages.Object, functions
 		return refusal
 	}
 	if refusal := shards.CheckFunctions(c, op, processor, functions); refusal != nil {
+		return refusal
+	}
+	if refusal := topics.CheckFunctions(c, op, processor, functions); refusal != nil {
 		return refusal
 	}
 	return sharedlimits.CheckManifest(c, op, processor, &messages.Manifest{Functions: functions})

@@ -25,6 +25,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/shards"
 	"github.com/elasticcode/flow/internal/state/model/storage"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/values"
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/messages"
@@ -91,6 +92,7 @@ func (c *change) UpdateObject(op string, o *messages.Object, m *messages.Update)
 		}
 		c.markExactDivision(o.GetProcessor(), fresh.GetProcessor())
 		pools.SetApart(c, o, fresh, m.By)
+		topics.RecordDeployer(c, o, fresh, m.By)
 		rollouts.RecordOverrides(c, o, fresh, m.By)
 		if m.AcceptChanges {
 			external.AcceptChanges(c, fresh)

@@ -2,6 +2,7 @@ package partition
 
 import (
 	"github.com/elasticcode/flow/internal/state/outbox"
+	"github.com/elasticcode/flow/internal/state/partition/queues"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -27,7 +28,7 @@ func (l *listing) countInFlight() (n int) {
 // runOf returns the run to which a message between partitions adds calls. It returns zero if there
 // is none, or if a workflow keeps the run open anyway.
 func runOf(c messages.Command) messages.CallID {
-	if c.Type != messages.CommandArrive && c.Type != messages.CommandFanOut && c.Type != messages.CommandSendCall {
+	if c.Type != messages.CommandArrive && c.Type != messages.CommandFanOut && c.Type != messages.CommandSendCall && c.Type != messages.CommandPublish {
 		return messages.CallID{}
 	}
 	inner, err := c.Decode()
@@ -38,7 +39,10 @@ func runOf(c messages.Command) messages.CallID {
 		return messages.CallIDFrom(s.GetCall().GetTracking())
 	}
 	if f, ok := inner.(*messages.FanOut); ok {
-		return messages.CallIDFrom(f.GetPublish().GetId())
+		return messages.CallIDFrom(queues.RunOf(f.GetPublish()))
+	}
+	if p, ok := inner.(*messages.Publish); ok {
+		return messages.CallIDFrom(queues.RunOf(p))
 	}
 	return messages.CallIDFrom(inner.(*messages.Arrive).GetTracking())
 }

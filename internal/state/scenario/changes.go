@@ -16,6 +16,7 @@ var changeClauses = []script.Clause{
 	{Usage: "cancel-child N [FIELD=VALUE...]", Help: "Cancels the child of the durable function's request N."},
 	{Usage: "send-ask CALL EVENT [FIELD=VALUE...]", Help: "Sends an event to another durable call, and waits for its reply."},
 	{Usage: "send-answer SOCKET EVENT MATCH [value=VALUE] [FIELD=VALUE...]", Help: "Sends an answer with a match to a durable function."},
+	{Usage: "announce TOPIC VALUE [FIELD=VALUE...]", Help: "Publishes a message, with the fields routing_key and optional."},
 	{Usage: "await EVENT [FIELD=VALUE...]", Help: "Waits for an event."},
 	{Usage: "sleep TIME", Help: "Sets the durable function's timer."},
 	{Usage: "new-branch PATCH [replayed]", Help: "The code has taken a patch's new branch. The turn records the patch, unless it has only replayed it."},
@@ -66,6 +67,8 @@ func (w *world) changes(start *messages.Start, clauses []*script.Line) *messages
 			o, home := w.socket(word)
 			add(&messages.Request{Kind: messages.RequestKind_REQUEST_ANSWER_SOCKET, Target: o.Name, Socket: o.Id, Partition: uint32(home.id),
 				Event: clause.Words[1], Match: clause.Words[2], Arguments: messages.Only(jsonValue(clause.Text("value", "null")))}, clause)
+		case "announce":
+			add(w.messageRequest(start, word, clause.Words[1]), clause)
 		case "await":
 			awaited := &messages.Awaited{Event: word}
 			w.setFields(awaited, clause.Rest)

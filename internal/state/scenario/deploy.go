@@ -38,6 +38,8 @@ var deployCommands = []command{
 			{Usage: "method CLASS.NAME [readonly] [durable]" + functionUsage, Help: "A method of an actor."},
 			{Usage: "class NAME fields=NAMES", Help: "The fields of a class, after its methods."},
 			{Usage: "limit NAME [FIELD=VALUE...]", Help: "A shared limit, with the fields of DeclaredLimit."},
+			{Usage: "subscribe TOPIC [binding=PATTERN] [actor=FIELD]", Help: "A subscription of the function or method before it."},
+			{Usage: "topic NAME", Help: "A topic that the code declares, after a function."},
 		}},
 	{Usage: "finish-build PROCESSOR [broken]", Help: "Ends the build of a commit that was deployed with the flag building.", Run: func(w *world, l *script.Line) {
 		o, _ := w.processor(l.Words[0])
@@ -121,6 +123,10 @@ func (w *world) manifest(l *script.Line) *messages.Manifest {
 			limit := &messages.DeclaredLimit{Name: name}
 			w.setFields(limit, clause.Rest)
 			limits = append(limits, limit)
+			continue
+		}
+		if clause.Name == "subscribe" || clause.Name == "topic" {
+			describeTopic(m, clause)
 			continue
 		}
 		if clause.Name == "class" {

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/scenario/script"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/topic"
 )
 
 var routingCommands = []command{
@@ -46,6 +47,9 @@ func publish(w *world, l *script.Line) {
 	w.setFields(m, l.Rest)
 	reply := w.request(g, m).GetEnqueued()
 	if reply == nil {
+		return
+	}
+	if o.GetQueue().Qtype == topic.PubSub && reply.State == messages.CallState_FAILED { // a dead letter is not a call
 		return
 	}
 	if stored := w.getCall(name); reply.State != stored.State || string(reply.Published) != string(stored.Result) {

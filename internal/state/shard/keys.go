@@ -26,7 +26,8 @@ func KeyRule(rules *messages.KeyRules) *messages.KeyRules {
 	case rules.GetCache() > 0:
 		return &messages.KeyRules{Cache: 1}
 	case rules.GetPer() != "":
-		return &messages.KeyRules{Per: rules.Per, Position: rules.Position, DefaultKey: rules.DefaultKey, Batch: min(rules.Batch, 1), Parameter: rules.Parameter}
+		return &messages.KeyRules{Per: rules.Per, Position: rules.Position, DefaultKey: rules.DefaultKey, Batch: min(rules.Batch, 1),
+			OfMessage: rules.OfMessage, Parameter: rules.Parameter}
 	}
 	return &messages.KeyRules{}
 }

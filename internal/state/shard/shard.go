@@ -61,7 +61,7 @@ const (
 	Keys         Reason = iota + 1 // gates stay at home, and so do the keys of a route without the field Key
 	SharedLimits                   // home counts the places of all shards
 	Schedules                      // ticks are delivered to home
-	Queues                         // so are published messages
+	Queues                         // a socket with a bounded queue stays at home
 	StoredCode                     // only home stores commits
 	Identity                       // the caller shows, compares or counts the home itself
 	Routing                        // the caller also has the socket's route, which starts at home

@@ -4,16 +4,19 @@
 const { isGenerator } = require('elasticcode/lib/declarations.cjs');
 const { Limit } = require('elasticcode/lib/limits.cjs');
 const { accepts, validate, validateForReplay, validateNow } = require('elasticcode/lib/schemas.cjs');
+const { subscriptionsOf } = require('elasticcode/lib/topics.cjs');
 const { BadResult } = require('elasticcode/lib/values.cjs');
 const { NOTHING, ROUTES, isEmpty } = require('./routes.cjs');
 
+const OF_SUBSCRIBER = ['subscribe', 'binding', 'actor'];
+
 /** The members of each kind of declaration that are not settings of its socket. The node checks all others. */
 const OWN_MEMBERS = {
-  task: ['name', 'function', 'run', 'input', 'parameters', 'pure'],
-  durable: ['name', 'function', 'run', 'input', 'parameters'],
-  webhook: ['name', 'function', 'run', 'pure', 'verify', 'secret', 'wait', 'methods'],
+  task: ['name', 'function', 'run', 'input', 'parameters', 'pure', ...OF_SUBSCRIBER],
+  durable: ['name', 'function', 'run', 'input', 'parameters', ...OF_SUBSCRIBER],
+  webhook: ['name', 'function', 'run', 'pure', 'verify', 'secret', 'wait', 'methods', ...OF_SUBSCRIBER],
   actor: ['name', 'class', 'methods', 'names', 'convert'],
-  method: ['kind', 'input', 'parameters', 'pure'],
+  method: ['kind', 'input', 'parameters', 'pure', ...OF_SUBSCRIBER],
 };
 
 /** The time that a schedule without data passes. A function that takes an object gets an empty one instead. */
@@ -80,6 +83,8 @@ class Declared {
     this.isPure = own.pure === true;
     this.isDurable = (method ? own.kind : kind) === 'durable';
     this.settings = [...settingsOf(kind, members), ...(method ? settingsOf('method', own) : [])];
+    const subscriptions = subscriptionsOf(name, own);
+    if (subscriptions) this.settings.push({ name: 'subscribe', value: subscriptions });
     for (const setting of this.settings)
       if (layout && ['index', 'unique'].includes(setting.name)) setting.value = setting.value.split(',').map((each) => layout.stored(each)).join();
     this.kind = method ? [own.kind, 'method'].filter(Boolean).join('_') : this.isDurable ? 'durable' : isGenerator(this.code) ? 'generator' : '';

@@ -54,7 +54,7 @@ const canonical = (/** @type {string} */ json) => (json.includes('":') ? sorted(
 
 const cancellation = (/** @type {string | undefined} */ reason) => remoteError({ type: 'cancelled', message: reason || 'cancelled' });
 
-/** A request of a durable call: a call, a workflow, a step, an answer or a cancellation. */
+/** A request of a durable call: a call, a workflow, a step, an answer, a message or a cancellation. */
 class Child extends Wait {
   number = 0; // assigned when the request is sent
   digest = '';
@@ -165,8 +165,9 @@ class Execution extends Transaction {
   /** @param {Request} request */
   submit(request) {
     this.checkChange();
-    const { tree, target, args } = request;
-    const child = this.add(new Child(request, null), tree ? `workflow\n${canonical(tree)}\n${canonical(args)}` : `call\n${target}\n${canonical(args)}`);
+    const { kind, tree, target, args, routing_key: routingKey = '' } = request;
+    const head = tree ? `workflow\n${canonical(tree)}` : kind === 'publish' ? `publish\n${target}\n${routingKey}` : `call\n${target}`;
+    const child = this.add(new Child(request, null), `${head}\n${canonical(args)}`);
     const pending = child.pending(() => this.cancel(child));
     this.submitted.set(pending, child);
     return pending;
@@ -484,7 +485,7 @@ class Execution extends Transaction {
     this.cancelled = true;
     this.cancellation = error;
     for (const child of [...this.open.values(), ...this.unsent.values()]) {
-      if (!child.interruptible()) continue;
+      if (!child.interruptible() || child.request.kind === 'publish') continue;
       child.interruption = error;
       child.defers ||= Boolean(input && this.runner && this.version >= 3);
       if (this.version >= 3 && !child.request.kind?.startsWith('answer')) this.stopping.add(child); // an answer has no outcome

@@ -69,6 +69,7 @@ class Module {
   describe(manifest = '') {
     let described = this.declared.size ? require('./discovery.cjs').withDeclared(this, manifest) : manifest;
     if (registry.limits.size) described = require('./limits.cjs').withLimits(described, Object.keys(this.signatures));
+    if (registry.topics.size) described = require('./topic_names.cjs').withTopics(described, Object.keys(this.signatures));
     return this.describeClasses(described);
   }
 

@@ -43,7 +43,7 @@ async function idle() {
 }
 
 /** @param {{kind?: string, target?: string, event?: string}} request */
-const label = ({ kind, target, event }) => (event ? `an ${kind === 'ask' ? 'ask' : 'answer'} for the event ${event}` : kind === 'step' ? `the step ${target}` : target) ?? (kind === 'cancel' ? 'a cancellation' : 'a workflow');
+const label = ({ kind, target, event }) => (event ? `an ${kind === 'ask' ? 'ask' : 'answer'} for the event ${event}` : kind === 'step' ? `the step ${target}` : kind === 'publish' ? `a message to the topic ${target}` : target) ?? (kind === 'cancel' ? 'a cancellation' : 'a workflow');
 
 /** @param {Child} child */
 const labelOf = (child) => label(child.cancels ? { kind: 'cancel' } : child.request);
@@ -315,7 +315,7 @@ class Coroutine {
     const { kind, target, event } = child.request;
     child.request = { kind, target, event, args: '' }; // frees the arguments
     this.lastRequest = Math.max(number, this.lastRequest);
-    if (!child.cancels && !kind?.startsWith('answer')) this.execution.open.set(number, child);
+    if (!child.cancels && !kind?.startsWith('answer') && kind !== 'publish') this.execution.open.set(number, child);
   }
 
   /** @param {{value: unknown, threw: boolean}} end @param {string[]} members @returns {Ending} */

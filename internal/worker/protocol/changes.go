@@ -94,6 +94,8 @@ type requestFrame struct {
 	Path      string            `json:"path"`
 	Refusal   *string           `json:"refusal"`
 	Match     string            `json:"match"`
+	Routing   string            `json:"routing_key"`
+	Optional  bool              `json:"optional"`
 }
 
 func decodeChanges(text []byte) (c *messages.Changes, err error) {
@@ -164,6 +166,8 @@ func (f *requestFrame) decode() (r *messages.Request, err error) {
 		r.Kind, r.Workflow = messages.RequestKind_REQUEST_WORKFLOW, f.Tree
 	case "step":
 		r.Kind, r.SharedLimit, r.NoLimit, r.Estimate = messages.RequestKind_REQUEST_STEP, f.Limit, f.NoLimit, f.Estimate
+	case "publish":
+		r.Kind, r.RoutingKey, r.Optional = messages.RequestKind_REQUEST_PUBLISH, f.Routing, f.Optional
 	case "cancel":
 		r.Kind = messages.RequestKind_REQUEST_CANCEL
 	case "answer":

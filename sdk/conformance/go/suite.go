@@ -68,7 +68,7 @@ func main() {
 		durable("stubborn", stubborn), durable("overdue", overdue),
 		task("meet", meet), durable("meet_in_step", meetInStep), method("Counter.meet", (*counter).meet),
 	}
-	flow.Main(slices.Concat(handlers, release(text).outageHandlers(), tagHandlers(), readHandlers(), release(text).matchHandlers(), release(text).costHandlers(), release(text).batchHandlers())...)
+	flow.Main(slices.Concat(handlers, release(text).outageHandlers(), tagHandlers(), release(text).topicHandlers(), readHandlers(), release(text).matchHandlers(), release(text).costHandlers(), release(text).batchHandlers())...)
 }
 
 func write(log, line string) error {

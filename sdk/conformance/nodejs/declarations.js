@@ -10,6 +10,8 @@ const TASKS = {
   count_up: {},
   read_counter: {},
   send_in_task: { retries: 0 },
+  announce: { retries: 0 },
+  announce_nonsense: { retries: 0 },
   meet: {},
   nap: { retries: 0 },
   own_snooze: { retries: 0 },
@@ -40,6 +42,7 @@ const ACTORS = {
     misread: { kind: "readonly" }, add_and_read: {}, send: { retries: 0 },
     add_later: {}, charge: { retries: 0, afterRetries: "stall" }, read_tags: {}, add_tags_later: {}, add_tags: {},
   },
+  Herald: { announce: { retries: 0 } },
   Holder: { hold: { sharedLimit: "single" } },
   Spender: { spend: { sharedLimit: "tokens", cost: 60 } },
 };

@@ -3,7 +3,7 @@ import { appendFileSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { Event, Limit, Refused, RemoteError, Snooze, StoredMap, TimeLimit, actor, call, connect, continueAsNew, event, patched, retryAfter, shield, sleep, step, task, thisCall, withRunTags, workflow } from "elasticcode";
+import { Event, Limit, Refused, RemoteError, Snooze, StoredMap, TimeLimit, Topic, actor, call, connect, continueAsNew, event, patched, retryAfter, shield, sleep, step, task, thisCall, withRunTags, workflow } from "elasticcode";
 
 const RELEASE = readFileSync(new URL("release.txt", import.meta.url), "utf8");
 const AMOUNT = new Event("amount", (value) => {
@@ -699,10 +699,89 @@ export const count_batch = task({
   run: (numbers) => numbers.map((n) => (n === 0 && !thisCall().snoozes ? new Snooze({ after: "1m" }) : 10 * n + numbers.length)),
 });
 
+// Topics
+
+/** @typedef {{topic?: string, route?: string, key?: string, optional?: boolean, count?: number, fails?: boolean, news: {n: number}}} Announcement */
+
+/** @type {import("elasticcode").Schema<any>} */
+const newsSchema = {
+  "~standard": { version: 1, validate: (/** @type {any} */ value) => (Number.isInteger(value.n) && typeof (value.mood ?? "") === "string" ? { value } : { issues: [{ message: "not news" }] }) },
+};
+const NEWS = new Topic("nodejs.news", { schema: newsSchema });
+
+/** @param {Announcement} request */
+const publish = ({ topic = NEWS.name, optional, route, key, news }, n = news.n) => new Topic(topic, { optional }).publish({ ...news, n }, { routingKey: route, key });
+
+/** @task retries=0 @param {Announcement} request */
+export async function announce(request) {
+  await publish(request);
+  return "published";
+}
+
+/** @task retries=0 */
+export async function announce_nonsense() {
+  return (await unlessRefused(() => NEWS.publish({ n: "one" }))) ?? "published";
+}
+
+/** @durable @param {Announcement} request */
+export async function announce_twice(request) {
+  await publish(request);
+  await event("go");
+  await publish(request);
+}
+
+/** @actor */
+export class Herald {
+  /** @task retries=0 @param {Announcement} request */
+  async announce(request) {
+    for (let i = 0; i < (request.count ?? 1); i++) await publish(request, request.news.n + i);
+    if (request.fails) throw new Declined("declined");
+  }
+}
+
+export const hear = task({
+  name: "nodejs.hear",
+  subscribe: NEWS,
+  binding: RELEASE === "other binding" ? "late" : "eu.#",
+  run(/** @type {{log: string, n: number}} */ { log, n }) {
+    const { tenant } = thisCall().tags;
+    write(log, tenant ? `heard ${n} for ${tenant}` : `heard ${n}`);
+  },
+});
+
+export const hear_in_order = task({
+  name: "nodejs.hear_in_order",
+  subscribe: NEWS,
+  binding: "keyed",
+  per: "who",
+  keyConcurrency: 1,
+  run: (/** @type {{log: string, who: string, n: number}} */ { log, n }) => write(log, `in order ${n}`),
+});
+
+export const hear_together = task({
+  name: "nodejs.hear_together", subscribe: NEWS, binding: "together", batch: 10, per: "who", maxWait: "1h",
+  run: (/** @type {{log: string, who: string, n: number}[]} */ group) => write(group[0].log, `together ${group.map(({ n }) => n)}`),
+});
+
+export const readers = actor({
+  name: "nodejs.Reader",
+  class: class {
+    /** @type {number[]} */
+    numbers = [];
+
+    /** @param {{who: string, n: number}} news */
+    read(news) {
+      this.numbers.push(news.n);
+    }
+  },
+  methods: { read: { subscribe: NEWS, binding: "*.placed", actor: RELEASE === "subscriber without actor" ? undefined : "who", input: newsSchema } },
+});
+
 export const invalid = {
   "batch with cache": () => task({ name: "nodejs.invalid", batch: 2, cache: "1h", run: gather }),
   "batch too large": () => task({ name: "nodejs.invalid", batch: 1001, run: gather }),
   "batch with debounce": () => task({ name: "nodejs.invalid", batch: 2, debounce: "1s", run: gather }),
+  "topic with the name of a queue": () => new Topic("nodejs"),
   "negative cost": () => task({ name: "nodejs.invalid", cost: -1, run: hold }),
   "invalid cost rate": () => new Limit({ name: "extra", costRate: "1.5/s" }),
   "undeclared limit": () => task({ name: "nodejs.invalid", sharedLimit: "missing", run: hold }),

@@ -4,6 +4,7 @@ import asyncio
 import fcntl
 import os
 import time
+from dataclasses import dataclass
 from datetime import date
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from elasticcode import (
     Socket,
     StoredMap,
     TimeLimit,
+    Topic,
     actor,
     continue_as_new,
     durable,
@@ -29,6 +31,7 @@ from elasticcode import (
     run_tags,
     sleep,
     step,
+    subscribe,
     task,
     this_call,
 )
@@ -681,6 +684,84 @@ async def set_tags_durably(of_steps: list[Any]) -> Any:
         await step("tag", lambda: call.set_tags(changes))  # noqa: B023 (the step completes before the loop continues)
     await event("go")
     return call.tags
+
+
+# Topics
+
+
+@dataclass
+class News:
+    n: int
+    mood: str = ""
+
+
+NEWS = Topic("python.news", News)
+if RELEASE == "topic with the name of a queue":
+    Topic("python")
+
+
+def _publish(request: dict[str, Any], **changes: Any) -> None:
+    topic = Topic(request.get("topic", NEWS.name), optional=request.get("optional", False))
+    topic.publish({**request["news"], **changes}, routing_key=request.get("route", ""), key=request.get("key"))
+
+
+@task(retries=0)
+def announce(request: dict[str, Any]) -> str:
+    _publish(request)
+    return "published"
+
+
+@task(retries=0)
+async def announce_nonsense() -> str:
+    try:
+        await NEWS.apublish(News("one"))  # type: ignore[arg-type]
+    except Refused:
+        return "refused"
+    return "published"
+
+
+@durable
+async def announce_twice(request: dict[str, Any]) -> None:
+    _publish(request)
+    await event("go")
+    _publish(request)
+
+
+@actor(retries=0)
+class Herald:
+    def announce(self, request: dict[str, Any]) -> None:
+        for i in range(request.get("count", 1)):
+            _publish(request, n=request["news"]["n"] + i)
+        if request.get("fails"):
+            raise Declined
+
+
+@subscribe(NEWS, binding="late" if RELEASE == "other binding" else "eu.#")
+def hear(news: dict[str, Any]) -> None:
+    tenant = this_call().tags.get("tenant")
+    _write(news["log"], f"heard {news['n']}" + (f" for {tenant}" if tenant else ""))
+
+
+@subscribe(NEWS, binding="keyed")
+@task(per="who", key_concurrency=1)
+def hear_in_order(news: dict[str, Any]) -> None:
+    _write(news["log"], f"in order {news['n']}")
+
+
+@subscribe(NEWS, binding="together")
+@task(batch=10, per="who", max_wait="1h")
+def hear_together(group: list[dict[str, Any]]) -> None:
+    _write(group[0]["log"], "together " + ",".join(str(news["n"]) for news in group))
+
+
+@actor
+class Reader:
+    def __init__(self) -> None:
+        self.numbers: list[int] = []
+
+    @subscribe(NEWS, binding="*.placed", actor="" if RELEASE == "subscriber without actor" else "who")
+    def read(self, news: News) -> None:
+        self.numbers.append(news.n)
 
 
 # Shared limits

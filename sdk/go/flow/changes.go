@@ -91,6 +91,7 @@ type request struct {
 	RunTags []string `json:"run_tags,omitempty"` // the differences from the parent's
 	identity
 	callOptions
+	messageOptions
 
 	of    *request // the child that it cancels or answers
 	input raw      // of a step

@@ -105,19 +105,24 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 		request.HasNewKey, o.key = o.key == "", cmp.Or(o.key, api.NewKey())
 	}
 	o.addTo(request.Fields)
-	if a := attemptOf(ctx); a != nil {
-		request.Fields["tracking"], request.Fields["traceparent"] = a.call.Tracking, a.call.Trace
-	}
-	if trace := c.transport.Config.Trace; trace != nil {
-		request.Fields["traceparent"] = cmp.Or(trace(ctx), ThisCall(ctx).Traceparent)
-	}
-	if o.RunTags != nil {
-		request.Fields["runTags"], request.Fields["protectedTags"] = o.RunTags, o.ProtectedTags
-	}
+	c.addContext(ctx, request.Fields, &o)
 	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) && o.key != "" {
 		err = fmt.Errorf("%w (the call's key is %s)", err, request.Fields["id"])
 	}
 	return info, err
+}
+
+// addContext adds the run, the trace and the run tags to the fields of a request.
+func (c *Client) addContext(ctx context.Context, fields object, o *clientOptions) {
+	if a := attemptOf(ctx); a != nil {
+		fields["tracking"], fields["traceparent"] = a.call.Tracking, a.call.Trace
+	}
+	if trace := c.transport.Config.Trace; trace != nil {
+		fields["traceparent"] = cmp.Or(trace(ctx), ThisCall(ctx).Traceparent)
+	}
+	if o.RunTags != nil {
+		fields["runTags"], fields["protectedTags"] = o.RunTags, o.ProtectedTags
+	}
 }
 
 // argumentFields returns the fields of a RunRequest for a list that ends with the named arguments.

@@ -91,6 +91,7 @@ type function struct {
 	writes         atomic.Uint64    // the calls that have changed a state
 	reuses         atomic.Uint64    // the calls that have found a cached instance
 	limits         []object         // the declarations that its entry in the manifest carries
+	topics         []object         // its settings that declare topics and subscriptions
 	conversions    []conversion     // of its class
 	constants      schema.Constants // of the whole program
 	lifecycle      *lifecycle       // nil unless HandleActor has registered the state

@@ -20,7 +20,7 @@ const (
 )
 
 // workerOptions names the options of handlers that are not settings of their sockets.
-var workerOptions = []string{"readonly", "pure", "uses", "convert_field", "around", "context_deadline", "ignore_unknown_fields", "node_concurrency"}
+var workerOptions = []string{"readonly", "pure", "uses", "convert_field", "around", "context_deadline", "ignore_unknown_fields", "node_concurrency", "subscribe"}
 
 // An app has a program's functions, by name.
 type app map[string]*function
@@ -162,5 +162,5 @@ func (a app) settings(f *function) (settings []object) {
 	if f.limits != nil {
 		settings = append(settings, object{"name": "limits", "value": string(mustMarshal(f.limits))})
 	}
-	return append(settings, a.indexSettings(f)...)
+	return slices.Concat(settings, f.topics, a.indexSettings(f))
 }

@@ -33,6 +33,9 @@ const (
 	onAll // ForAll
 	onLimit
 	onSnooze
+	onTopic
+	onSubscription
+	onMessage
 
 	onHandler = onTask | onDurable | onMethod | onDurableMethod
 	onCall    = onClientCall | onChild
@@ -59,8 +62,8 @@ func IgnoreUnknownFields() Option {
 func Concurrency(n int) Option { return Option{"Concurrency", "node_concurrency", n, onAll | onLimit} }
 
 // Key sets an idempotency key. A repeated request with that key has no further effect, and returns the
-// first call. It applies to a [Client]'s calls, answers and asks, to [Event.Send] and to
-// [Socket.EnqueueTx].
+// first call. It applies to a [Client]'s calls, answers and asks, to [Event.Send], to
+// [Topic.Send] and to [Socket.EnqueueTx].
 func Key(key string) Option { return Option{"Key", "key", key, onClientCall | onAnswer} }
 
 // WaitForRoom retries a call while its actor has reached [MaxWaiting], for up to [Config.RetryTimeout].

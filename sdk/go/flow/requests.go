@@ -96,6 +96,9 @@ func (r *request) digest() string {
 	if r.of != nil {
 		text = fmt.Appendf(text, "%s\n%d", r.of.Digest, r.of.Ordinal)
 	}
+	if r.Kind == "publish" {
+		text = append(append(text, '\n'), r.RoutingKey...)
+	}
 	if r.Event != "" {
 		text = fmt.Appendf(text, "\n[%s,\"\",null,[]", mustMarshal(r.Event))
 		if r.Match != "" {
@@ -143,6 +146,8 @@ func (r *request) label() string {
 		return "an " + r.Kind + " for the event " + r.Event
 	case r.Kind == "step":
 		return "the step " + r.Target
+	case r.Kind == "publish":
+		return "a message to the topic " + r.Target
 	case r.Kind == "cancel":
 		return "a cancellation"
 	}

@@ -19,12 +19,15 @@ func ForAll(options ...Option) Handler {
 func functionsOf(handlers []Handler) (functions []*function, err error) {
 	var shared []Option
 	var lifecycles, limits []*function
+	var topics []string
 	for _, h := range handlers {
 		switch f := h.function(); {
 		case f.lifecycle != nil:
 			lifecycles = append(lifecycles, f)
 		case f.place == onLimit:
 			limits = append(limits, f)
+		case f.place == onTopic:
+			topics = append(topics, f.name)
 		case f.place == onAll:
 			shared = append(shared, f.options...)
 		default:
@@ -43,5 +46,5 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 		f.options, f.inherited = slices.Concat(shared, f.options), len(shared)
 		f.fields, f.middleware, f.isBatch = schema.Fields(f.in), middlewareOf(f), f.has("batch")
 	}
-	return functions, errors.Join(attachLifecycles(functions, lifecycles), attachLimits(functions, limits), attachConversions(functions))
+	return functions, errors.Join(attachLifecycles(functions, lifecycles), attachLimits(functions, limits), attachTopics(functions, topics), attachConversions(functions))
 }

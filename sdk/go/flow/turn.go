@@ -214,7 +214,7 @@ func (d *Durable) deliver(in input) {
 func (d *Durable) markSent(f *future, number int) {
 	f.request.setNumber(number)
 	f.request.Args, f.request.input, d.lastRequest = nil, nil, max(d.lastRequest, number)
-	if kind := f.request.Kind; kind != "cancel" && kind != "answer" && kind != "answer_match" {
+	if kind := f.request.Kind; kind != "cancel" && kind != "answer" && kind != "answer_match" && kind != "publish" {
 		d.open[number] = f
 	}
 }

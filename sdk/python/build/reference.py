@@ -46,6 +46,7 @@ SECTIONS = (
         "elasticcode",
         "_values._files.File _values._files.Directory _values._files.Blob _values._tags.blob _transport._uploads.upload _functions._batching.batched",
     ),
+    ("Topics", "elasticcode", "_topics.Topic _topics.subscribe"),
     ("Hooks of apps", "elasticcode", "_lifecycle.on_start _lifecycle.around_call"),
     ("Webhooks", "elasticcode", "_functions._webhook.webhook _functions._webhook.Request _functions._webhook.Response"),
     (

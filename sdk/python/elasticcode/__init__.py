@@ -41,6 +41,8 @@ if TYPE_CHECKING:
     from ._retry_after import retry_after as retry_after
     from ._scoped import scoped_token as scoped_token
     from ._stored_map import StoredMap as StoredMap
+    from ._topics import Topic as Topic
+    from ._topics import subscribe as subscribe
     from ._transport._client import Network, connect
     from ._transport._uploads import upload
     from ._values._files import Blob, Directory, File
@@ -70,6 +72,7 @@ _LATER = {
         "_scoped": "scoped_token",
         "_watch": "Watch watch",
         "_stored_map": "StoredMap",
+        "_topics": "Topic subscribe",
         "_transport._client": "Network connect",
         "_transport._uploads": "upload",
         "_values._files": "Blob Directory File",

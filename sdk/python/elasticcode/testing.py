@@ -32,7 +32,7 @@ from ._calls import _reads
 from ._durable._topics import topic
 from ._renames import as_attributes
 from ._results._events import name_of, outgoing
-from ._testing import _answers, _attempts, _batches, _check, _faults, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
+from ._testing import _answers, _attempts, _batches, _check, _faults, _messages, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
 from ._testing._event_loop import shared_loop
 from ._testing._failures import Stalled, refused
 from ._testing._local_calls import Scheduler, kind_of
@@ -76,6 +76,7 @@ class Local(_client.Here):
         self._keyed: dict[str, dict[str, tuple[list[Any], LocalCall]]] = {}  # requests and their calls, by key and socket
         self._turns: dict[str, threading.RLock] = {}  # serializes threads that send the same key
         self._schedules = _schedules.StoredSchedules()
+        self._published: dict[tuple[str, str], list[Any]] = {}  # the contents of messages, by topic and key
         self._scheduler = Scheduler(functions, events, _run, plan, settings or {}, strict)
 
     def advance(self, time: float | str | timedelta) -> None:
@@ -106,8 +107,8 @@ class Local(_client.Here):
 
     @property
     def dead_letters(self) -> list[RemoteError]:
-        """The errors of failed calls that an actor's method or a durable function submitted but did not await, and of
-        answers that could not be delivered.
+        """The errors of failed calls that an actor's method or a durable function submitted but did not await, of
+        failed subscribers, and of answers and messages that could not be delivered.
         """
         self._scheduler.catch_up(retries=True)
         return list(self._scheduler.dead_letters)
@@ -141,6 +142,8 @@ class Local(_client.Here):
         if method == "Tasks/FindCalls":
             keyed = self._keyed.get(request["key"], {}).values()
             return {"calls": [{"id": found.id, "name": found.socket or None, "isWorkflow": not found.socket} for _, found in keyed]}
+        if method == "Tasks/Publish":
+            return self._publish(request)
         if method == "Workflows/AnswerSocket":
             with scheduler.answering():
                 if "match" in request:
@@ -198,6 +201,15 @@ class Local(_client.Here):
         if keyed[socket][0] != content:
             raise refused("CONFLICT", f"the key {key} was used for another call with a different function or arguments; use a new idempotency key")
         return _info(keyed[socket][1])
+
+    def _publish(self, request: Mapping[str, Any]) -> dict[str, Any]:
+        content = [request["routingKey"], json.loads(request["data"])]
+        first = self._published.setdefault((request["queue"], request["id"]), content)
+        if first is content:
+            _messages.send(self._scheduler, request)
+        elif first != content:
+            raise refused("CONFLICT", f"the key {request['id']} was used for another message; use a new idempotency key")
+        return {}
 
     def _read(self, request: Mapping[str, Any]) -> dict[str, Any]:
         function = self.functions.get(request["socket"])

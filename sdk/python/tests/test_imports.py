@@ -14,7 +14,7 @@ RUNNER = PACKAGE.parents[2] / "internal/worker/python/flow_runner"
 # The top-level modules and packages. Each may import only those before it.
 ORDER = """
     _worker _sending _version_check _values _durable errors _limits _costs _retry_after _settings_table _settings _tagging _decoding _hints _lifecycle _transport _background _old_editions _results result _calls
-    tree socket call _functions _binding _indexes _renames actors _lookups _stored_map _watch _scoped network _objects decorators _testing testing _pytest __init__ _celery _celery_app celery
+    _topics tree socket call _functions _binding _indexes _renames actors _lookups _stored_map _watch _scoped network _objects decorators _testing testing _pytest __init__ _celery _celery_app celery
     _agents _pydantic_ai pydantic_ai _openai_agents openai_agents
 """.split()
 NEED_OTHER_PACKAGES = ("_pytest", "_celery", "_celery_app", "celery", "_agents", "_pydantic_ai", "pydantic_ai", "_openai_agents", "openai_agents")

@@ -397,7 +397,7 @@ export interface Location {
   column?: number;
 }
 
-export type ErrorCode = "ERROR_CODE_UNSPECIFIED" | "UPGRADE_REQUIRED" | "SPREAD_CLASS" | "NO_EVENT_AWAITED" | "OTHER_EVENT_AWAITED" | "ACTOR_MOVING" | "ACTOR_MOVED" | "STALE_ROUTE" | "STALE_SHARDS" | "UNHANDLED_MESSAGE" | "EDITION_NOT_NAMED" | "UNREADABLE_PATH" | "SHARD_LOST" | "KEY_IN_LOST_SHARD";
+export type ErrorCode = "ERROR_CODE_UNSPECIFIED" | "UPGRADE_REQUIRED" | "SPREAD_CLASS" | "NO_EVENT_AWAITED" | "OTHER_EVENT_AWAITED" | "ACTOR_MOVING" | "ACTOR_MOVED" | "STALE_ROUTE" | "STALE_SHARDS" | "UNHANDLED_MESSAGE" | "EDITION_NOT_NAMED" | "UNREADABLE_PATH" | "SHARD_LOST" | "KEY_IN_LOST_SHARD" | "NO_SUBSCRIBER";
 
 export interface WaitRequest {
   items?: WaitItem[];
@@ -431,6 +431,10 @@ export interface PublishRequest {
   timeout?: string;
   runTags?: string[];
   protectedTags?: string[];
+  tracking?: string;
+  topic?: boolean;
+  optional?: boolean;
+  traceparent?: string;
 }
 
 export interface PublishResponse {
@@ -438,6 +442,7 @@ export interface PublishResponse {
   calls?: PublishedCall[];
   duplicate?: boolean;
   position?: Position;
+  deadLetter?: boolean;
 }
 
 export interface PublishedCall {
@@ -1180,6 +1185,13 @@ export interface Socket {
   expected?: boolean;
   home?: boolean;
   shardPartitions?: number[];
+  subscriptions?: Subscription[];
+}
+
+export interface Subscription {
+  topic?: string;
+  binding?: string;
+  actor?: string;
 }
 
 export interface Plug {
@@ -1873,6 +1885,7 @@ export interface FlowSocket {
   binding?: string;
   takesAny?: boolean;
   maxLengthBytes?: string;
+  subscriptions?: Subscription[];
 }
 
 export interface SocketFigures {
@@ -2436,9 +2449,11 @@ export interface Request {
   runTags?: string[];
   shards?: string;
   match?: string;
+  routingKey?: string;
+  optional?: boolean;
 }
 
-export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET";
+export type RequestKind = "REQUEST_CALL" | "REQUEST_WORKFLOW" | "REQUEST_CANCEL" | "REQUEST_STEP" | "REQUEST_ANSWER" | "REQUEST_ASK" | "REQUEST_ANSWER_SOCKET" | "REQUEST_PUBLISH";
 
 export interface DiscardedAnswer {
   input?: number;

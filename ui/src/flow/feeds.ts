@@ -25,7 +25,8 @@ function matches(pattern: string, name: string): boolean {
 export function feedsOf(sources: ObjectJSON[], sockets: FlowSocket[]): Feed[] {
   return sources.flatMap((source) => {
     const to = source.source?.to ?? "";
-    const targets = sockets.filter(({ name = "", queue }) => to === `queue:${queue}` || matches(to, name));
+    const targets = sockets.filter(({ name = "", queue, subscriptions = [] }) =>
+      to === `queue:${queue}` || subscriptions.some(({ topic }) => to === `queue:${topic}`) || matches(to, name));
     return targets.length > 0 ? [{ id: `source ${source.name}`, source, targets }] : [];
   });
 }

@@ -27,11 +27,21 @@ export function prepare(): void {
 
 export const queueSize = { width: 150, height: 52 };
 
-/**
- * queueOf returns the box ID of a socket's topic or fanout queue. It cannot collide with a socket, because
- * socket names have no spaces.
- */
-export const queueOf = ({ queue, queueType }: FlowSocket): string | undefined => (queueType === "topic" || queueType === "fanout" ? `queue ${queue}` : undefined);
+/** Binding connects a queue or topic to a socket. Its box ID cannot collide with a socket, whose name has no spaces. */
+export interface Binding {
+  id: string;
+  queue: string;
+  /** What the box calls itself. */
+  kind: string;
+  pattern: string;
+}
+
+/** bindingsOf returns a socket's subscriptions, and its own queue if that routes to several sockets. */
+export function bindingsOf({ queue = "", queueType, binding = "", subscriptions = [] }: FlowSocket): Binding[] {
+  const all = subscriptions.map(({ topic = "", binding: pattern = "" }) => ({ id: `queue ${topic}`, queue: topic, kind: "topic", pattern }));
+  if (queueType === "topic" || queueType === "fanout") all.push({ id: `queue ${queue}`, queue, kind: `${queueType} queue`, pattern: queueType === "topic" ? binding : "" });
+  return all;
+}
 
 /** A graph with more boxes than this is too large to read when zoomed to fit. */
 export const manyBoxes = 40;
@@ -40,7 +50,7 @@ export const manyBoxes = 40;
 const waited = new Map<string | undefined, boolean>();
 
 export function shapeOf({ sockets = [], plugs = [] }: TopologyResponse, feeds: Feed[] = []): Shape {
-  const bound = sockets.flatMap((socket): Shape["edges"] => (queueOf(socket) ? [[queueOf(socket) ?? "", socket.name ?? ""]] : []));
+  const bound = sockets.flatMap((socket): Shape["edges"] => bindingsOf(socket).map(({ id }) => [id, socket.name ?? ""]));
   for (const { id, targets } of feeds) for (const { name = "" } of targets) bound.push([id, name]);
   for (const { id, oldest } of sockets) if (!waited.has(id)) waited.set(id, !!oldest);
   const urgent = ({ id }: FlowSocket) => sockets.length > manyBoxes && waited.get(id);

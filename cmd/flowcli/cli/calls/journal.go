@@ -225,6 +225,8 @@ func requestText(r, of *messages.Request) string {
 			return fmt.Sprintf("ask #%d %s of %s", r.Number, r.Event, to)
 		}
 		return fmt.Sprintf("answer %s of %s", view.EventName(r.Event, r.Match), to)
+	case messages.RequestKind_REQUEST_PUBLISH:
+		return "publish to " + cmp.Or(r.Name, r.Target)
 	case messages.RequestKind_REQUEST_STEP:
 		return "run step " + requestName(r.Number, r)
 	case messages.RequestKind_REQUEST_WORKFLOW:

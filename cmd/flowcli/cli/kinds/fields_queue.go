@@ -1,8 +1,8 @@
 package kinds
 
 var queueFields = []Field{
-	{Path: "queue.qtype", Long: "type", Short: "t", Form: AsChoice, Choices: []string{"topic", "direct", "fanout"}, Initial: "direct",
-		Usage: "how messages are routed, as in a RabbitMQ exchange: \"direct\" (by exact routing key), \"topic\" (by pattern) or \"fanout\" (to every socket). Set each socket's key or pattern with --binding (default direct)"},
+	{Path: "queue.qtype", Long: "type", Short: "t", Form: AsChoice, Choices: []string{"topic", "direct", "fanout", "pubsub"}, Initial: "direct",
+		Usage: "how messages are routed, as in a RabbitMQ exchange: \"direct\" (by exact routing key), \"topic\" (by pattern) or \"fanout\" (to every socket). Set each socket's key or pattern with --binding. \"pubsub\" is a topic to which code subscribes (default direct)"},
 	{Path: "queue.durable", Long: "durable", Form: AsBoolean, Initial: "true", Usage: "accepted, but has no effect: calls are always durable"},
 	{Path: "queue.reliable", Long: "reliable", Form: AsBoolean, Initial: "true", Usage: "accepted, but has no effect: the network always confirms that it has stored a call"},
 	{Path: "queue.auto_delete", Long: "auto-delete", Form: AsBoolean, Usage: "delete the queue when its last socket is deleted (default false)"},

@@ -32,11 +32,13 @@ Routing depends on the queue's type:
   fanout  sends to all sockets
   direct  sends to sockets whose binding equals the key
   topic   sends to sockets whose binding pattern matches the key
+  pubsub  sends to the subscribers of a topic that code declares
 
 A socket's binding defaults to its name. A direct queue with only one socket needs no key.
 In a pattern, * matches one word and # matches any number of words.
 
-The data has the same format as for "flowcli task run".`,
+The data has the same format as for "flowcli task run". For a pubsub queue, it is the
+message, and is not unpacked into arguments.`,
 		Example: `flowcli publish -q pyfi.events -k eu.orders.new -d '{"message": "order 7"}'
 flowcli publish pyfi.everybody -d "some data"
 echo "some data" | flowcli publish -q pyfi.queue1 -k pyfi.processors.sample.do_this --wait-for-room`,
@@ -113,6 +115,9 @@ func publish(ctx context.Context, c *cli.CLI, request *messages.PublishRequest) 
 	if c.Structured() {
 		return c.WriteDocument(publishedDocument(published))
 	}
+	if published.DeadLetter {
+		c.Notef("no subscriber matches the message, so it is a dead letter; to publish it again, run: flowcli dead redrive %s", published.Id)
+	}
 	for _, call := range published.Calls {
 		c.Notef("call %s: sent to socket %s", call.Id, call.Socket)
 	}
@@ -125,9 +130,13 @@ func publishedDocument(p *messages.PublishResponse) document.Object {
 	for _, call := range p.Calls {
 		calls = append(calls, document.Object{{Name: "socket", Value: call.Socket}, {Name: "id", Value: call.Id}})
 	}
-	return document.Object{
+	fields := document.Object{
 		{Name: "id", Value: p.Id},
 		{Name: "calls", Value: calls},
 		{Name: "duplicate", Value: p.Duplicate},
 	}
+	if p.DeadLetter {
+		fields = append(fields, document.Object{{Name: "dead_letter", Value: true}}...)
+	}
+	return fields
 }

@@ -33,7 +33,7 @@ Singular and plural names are interchangeable, except that "ls calls" lists call
 			ls.AddCommand(newLsObjects(c, t))
 		}
 	}
-	ls.AddCommand(newLsGates(c), newLsMailboxes(c), newLsLimits(c), newLsSlots(c), newLsShards(c), newLsCommits(c), newLsFlows(c), newLsDemand(c))
+	ls.AddCommand(newLsGates(c), newLsMailboxes(c), newLsLimits(c), newLsSubscriptions(c), newLsSlots(c), newLsShards(c), newLsCommits(c), newLsFlows(c), newLsDemand(c))
 	return ls
 }
 

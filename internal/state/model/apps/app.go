@@ -19,6 +19,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/secrets"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/model/values"
 	"github.com/elasticcode/flow/messages"
 )
@@ -180,7 +181,15 @@ func FollowManifest(c Context, processor *messages.Object, m *messages.Manifest,
 	if refusal := sharedlimits.CheckManifest(c, op, processor, m); refusal != nil {
 		return refusal
 	}
-	before, now := deployed.DeclaredSettings(c, processor.Id), WithPrefix(processor, m.Sockets)
+	now := WithPrefix(processor, m.Sockets)
+	return topics.Deploy(c, op, processor, &messages.Manifest{Functions: m.Functions, Sockets: now.Sockets}, func() *messages.Error {
+		return followSockets(c, op, processor, m, now, how)
+	})
+}
+
+// followSockets reconciles an app's tasks and sockets with a manifest. now has its sockets by their full names.
+func followSockets(c Context, op string, processor *messages.Object, m, now *messages.Manifest, how Removal) *messages.Error {
+	before := deployed.DeclaredSettings(c, processor.Id)
 	retire := deployed.RetiredByRollback
 	if !how.Keep {
 		if refusal := pruneSockets(c, op, processor, m.Functions, before, deployed.SocketsByName(now), how); refusal != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/setting"
 )
 
 // mailboxFields are the settable fields of a socket that need LevelDurable.
@@ -84,6 +85,9 @@ func CheckPer(c apply.Context, op string, o *messages.Object) *messages.Error {
 	if s.Per == "" || s.Batch > 0 || store.FeatureLevel(c) < messages.LevelDurable { // with batch, it names a field
 		return nil
 	}
+	if subscribes(c, s) { // the same
+		return nil
+	}
 	wanted, _, _ := strings.Cut(s.Per, ".")
 	var names []string
 	for _, a := range store.Fillable(c, s.Task) {
@@ -141,6 +145,13 @@ func keyRules(view kv.View, s *messages.Socket) *messages.KeyRules {
 	if DebouncesSerially(view, s) {
 		rules.Concurrency = 1
 	}
+	if s.Per != "" && subscribes(view, s) {
+		rules.OfMessage = true
+		if all := store.Fillable(view, s.Task); len(all) > 0 && all[0].GetArgument().Kind == messages.ArgumentKind_POSITIONAL_OR_KEYWORD {
+			rules.Parameter = all[0].Name
+		}
+		return rules
+	}
 	name, _, nested := strings.Cut(s.Per, ".")
 	for i, o := range store.Fillable(view, s.Task) {
 		a := o.GetArgument()
@@ -155,6 +166,11 @@ func keyRules(view kv.View, s *messages.Socket) *messages.KeyRules {
 		}
 	}
 	return rules
+}
+
+// subscribes reports whether a socket's function subscribes to a topic.
+func subscribes(view kv.View, s *messages.Socket) bool {
+	return store.FeatureLevel(view) >= messages.Level080 && setting.HasSubscriptions(store.Load(view, messages.Kind_KIND_TASK, s.Task).GetTask().GetSettings())
 }
 
 // defaultKey returns the key that a parameter's default value stands for. It returns nil unless the

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/secrets"
 	"github.com/elasticcode/flow/internal/state/model/sharedlimits"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -104,6 +105,9 @@ func CheckCanary(c Context, op string, o *messages.Object, functions []*messages
 // CanaryProblem returns the reason for CheckCanary's rejection, or "".
 func CanaryProblem(c Context, o *messages.Object, functions []*messages.Function) string {
 	serving := deployed.ServingFunctions(c, o.Id)
+	if function := topics.ChangedSubscriber(c, serving, functions); function != "" {
+		return "changes the subscriptions of " + function
+	}
 	for _, f := range functions {
 		switch i := slices.IndexFunc(serving, func(g *messages.Function) bool { return g.Name == f.Name }); {
 		case f.Retired:

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/pools"
 	"github.com/elasticcode/flow/internal/state/model/repos"
 	"github.com/elasticcode/flow/internal/state/model/store"
+	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -123,6 +124,7 @@ func deployPrevious(c Context, op string, o *messages.Object, m *messages.Rollba
 		}
 	}
 	pools.SetApart(c, o, fresh, m.By)
+	topics.RecordDeployer(c, o, fresh, m.By)
 	RecordOverrides(c, o, fresh, m.By)
 	c.UpdateProcessor(o, fresh, update)
 	return nil

@@ -26,7 +26,7 @@ func awayFromHome(m *messages.ConfigureSocket) *messages.ConfigureSocket {
 	m = proto.CloneOf(m)
 	m.Schedule, m.GateAtHome = nil, m.Route.GetKey() != nil && hasGate(m)
 	m.Incoming, m.Parameters, m.Wait = nil, nil, false
-	m.MaxLength, m.MaxLengthBytes, m.Queue, m.QueuePartition = 0, 0, "", 0
+	m.MaxLength, m.MaxLengthBytes, m.Queue, m.QueuePartition, m.Topics = 0, 0, "", 0, nil
 	return m
 }
 

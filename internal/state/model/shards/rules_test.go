@@ -46,7 +46,7 @@ var (
 		perShard:  "retention",
 		byKey:     "keys",
 		needsHome: "ordered ratelimit expire run_ahead max_waiting shared_limit cost correlate gate_timeout overflow",
-		homeOnly:  "schedule incoming parameters wait max_length max_length_bytes queue queue_partition gate_at_home", // the last one is derived for the other shards
+		homeOnly:  "schedule incoming parameters wait max_length max_length_bytes queue queue_partition topics gate_at_home", // the last one is derived for the other shards
 	}
 	configureProcessorRules = rules{
 		same: `processor name commit status message retries retrydelay timelimit builtin_echo module no_retry after_retries deadline on_stall

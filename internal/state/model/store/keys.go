@@ -35,6 +35,8 @@ import (
 //	m/settings/ id                 socket settings that wait for a pending update
 //	m/indexes/ id                  the indexes of a processor's actor classes, as a ConfigureIndexes
 //	m/limits/ id                   a processor's shared limits, as a ConfigureLimits
+//	m/subscribed/ id               a processor's subscriptions, as its topics know them
+//	m/deployer/ id                 the user with limited permissions who deployed a processor's code
 //	m/versions/ id                 the versions that a processor's external nodes have brought
 //	m/manifests/ id / version      the manifest of such a version
 //	m/parts/ id / digest           settings or Celery schedules that an external node declares

@@ -188,12 +188,15 @@ func (w *Graph) before(view kv.View, gate, id string) (sources []string) {
 }
 
 // copies identifies the messages that a socket shares with others on its queue: all messages of a
-// fanout queue, or else those with the same binding.
-func copies(view kv.View, id string) []string {
+// fanout queue, or else those with the same binding. It also shares the messages of its topics.
+func copies(view kv.View, id string) (shared []string) {
 	o := store.Load(view, messages.Kind_KIND_SOCKET, id)
 	queue := store.Load(view, messages.Kind_KIND_QUEUE, o.GetSocket().GetQueue())
-	if queue.GetQueue().GetQtype() == topic.Fanout {
-		return []string{queue.Id}
+	for _, s := range o.GetSocket().GetSubscriptions() {
+		shared = append(shared, topic.PubSub+store.PathSeparator+s.Topic)
 	}
-	return []string{queue.GetId() + store.PathSeparator + cmp.Or(o.GetSocket().GetBinding(), o.GetName())}
+	if queue.GetQueue().GetQtype() == topic.Fanout {
+		return append(shared, queue.Id)
+	}
+	return append(shared, queue.GetId()+store.PathSeparator+cmp.Or(o.GetSocket().GetBinding(), o.GetName()))
 }

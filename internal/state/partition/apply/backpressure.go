@@ -28,7 +28,7 @@ type Source struct {
 }
 
 // Throttled returns the sockets that a socket would throttle under the given configuration, and its
-// queue if it cannot accept publishes. It omits sockets in a cycle with it, which could deadlock,
+// queue and topics if it cannot accept publishes. It omits sockets in a cycle with it, which could deadlock,
 // and sockets that feed a gate input that is not full, because the gate needs their messages.
 func Throttled(k *socket.Socket, c *messages.ConfigureSocket) (all []Source) {
 	for _, p := range c.GetIncoming() {
@@ -42,6 +42,11 @@ func Throttled(k *socket.Socket, c *messages.ConfigureSocket) (all []Source) {
 	}
 	if c.GetQueue() != "" && k.Full {
 		all = append(all, Source{c.Queue, messages.GroupID(c.QueuePartition)})
+	}
+	for _, t := range c.GetTopics() {
+		if k.Full {
+			all = append(all, Source{t.Queue, messages.GroupID(t.Partition)})
+		}
 	}
 	return all
 }

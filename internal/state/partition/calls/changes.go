@@ -20,6 +20,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
 	"github.com/elasticcode/flow/internal/state/partition/tags"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/topic"
 )
 
 // checkChanges returns why a method's changes cannot be committed, or nil. It writes nothing. The
@@ -70,13 +71,13 @@ func checkChanges(ctx *apply.Context, rec *call.Record, c *messages.Changes) *me
 		if r.Rejected != nil {
 			return call.Bound(r.Rejected)
 		}
-		if r.Kind.Answers() && (int(r.Of) > i || r.Of != 0 && c.Requests[r.Of-1].Kind.Answers()) {
+		if r.Kind.Answers() && (int(r.Of) > i || r.Of != 0 && (c.Requests[r.Of-1].Kind.Answers() || Publishes(ctx, c.Requests[r.Of-1]))) {
 			return apply.BadResult("request %d answers the unknown request %d", r.Number, r.Of)
 		}
 		if f := tags.CheckRequest(rec.Call, r); f != nil {
 			return f
 		}
-		if problem := CheckRequest(r); problem != "" {
+		if problem := CheckRequest(ctx, r); problem != "" {
 			return apply.BadResult("%s", problem)
 		}
 	}
@@ -97,7 +98,10 @@ func CheckState(ctx *apply.Context, state []byte) string {
 }
 
 // CheckRequest describes why a resolved request for a call or workflow is malformed, or returns "".
-func CheckRequest(r *messages.Request) string {
+func CheckRequest(ctx *apply.Context, r *messages.Request) string {
+	if Publishes(ctx, r) {
+		return checkMessage(r)
+	}
 	switch r.Kind {
 	case messages.RequestKind_REQUEST_CALL:
 		if r.Socket == "" || len(r.Socket) > apply.MaxID || r.Partition == 0 || r.Partition > messages.MaxPartitions {
@@ -118,6 +122,24 @@ func CheckRequest(r *messages.Request) string {
 		return checkAnswer(r)
 	default:
 		return fmt.Sprintf("request %d is neither a call nor a workflow", r.Number)
+	}
+	return ""
+}
+
+// Publishes reports whether a request sends a message to a topic. Below Level080, its kind is unknown.
+func Publishes(ctx *apply.Context, r *messages.Request) bool {
+	return r.Kind == messages.RequestKind_REQUEST_PUBLISH && ctx.Partition.Level >= messages.Level080
+}
+
+// checkMessage is CheckRequest for a message. It has no socket if its topic does not exist.
+func checkMessage(r *messages.Request) string {
+	switch {
+	case r.Name == "" || len(r.Name) > messages.MaxName || len(r.Socket) > apply.MaxID || r.Partition == 0 || r.Partition > messages.MaxPartitions:
+		return fmt.Sprintf("request %d has no valid target", r.Number)
+	case len(r.Arguments.GetPositional()) != 1 || len(r.Arguments.Named) > 0 || r.RoutingKey != "" && topic.CheckKey(r.RoutingKey) != nil:
+		return fmt.Sprintf("request %d is not a valid message", r.Number)
+	case call.Size(r.Arguments) > messages.MaxValue || r.Arguments.Inline() > messages.MaxInline:
+		return fmt.Sprintf("the arguments of request %d are too large: %d bytes", r.Number, call.Size(r.Arguments))
 	}
 	return ""
 }

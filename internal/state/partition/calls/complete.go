@@ -182,6 +182,9 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	if plant.On(plant.SubmitOnFailure) && c.Outcome == messages.Outcome_EXCEPTION {
 		sendRequests(ctx, rec, c.Changes.GetRequests())
 	}
+	if plant.On(plant.PublishOnFailure) && c.Outcome == messages.Outcome_EXCEPTION {
+		sendRequests(ctx, rec, slices.DeleteFunc(slices.Clone(c.Changes.GetRequests()), func(r *messages.Request) bool { return !Publishes(ctx, r) }))
+	}
 	keepLog(ctx, rec, c.Log)
 	keepArtifacts(ctx, rec, c.Artifacts)
 	if c.Outcome != messages.Outcome_EXCEPTION && StallsOnMisfit(ctx, k, rec, c) { // an exception stalls after its retries

@@ -96,6 +96,15 @@ func ActorID(args *messages.Arguments) (id string, ok bool) {
 	return id, ok && len(id) <= messages.MaxMailboxKey
 }
 
+// ActorInMessage returns the actor that a field of a topic's message names, or describes why it names none.
+func ActorInMessage(ctx *apply.Context, message *messages.Arguments, field string) (id, problem string) {
+	id, problem = keyAt(ctx, &messages.KeyRules{Per: "message." + field, Position: 1}, message)
+	if problem != "" || len(id) > messages.MaxMailboxKey {
+		return "", fmt.Sprintf("the message names no actor: its field %s must be an integer, or a string of up to %d bytes", field, messages.MaxMailboxKey)
+	}
+	return id, ""
+}
+
 // readKey returns the key of a call with these arguments, or describes why it has none. commit is
 // the code that the call is pinned to, if any.
 func readKey(ctx *apply.Context, k *socket.Socket, args *messages.Arguments, commit string) (id keyed.ID, problem string) {

@@ -33,8 +33,12 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 		sendAnswer(ctx, rec, h, r, stored)
 		return stored
 	}
+	if calls.Publishes(ctx, r) {
+		publish(ctx, rec, h, r, stored)
+		return stored
+	}
 	r, closure := asCall(ctx, k, rec, h, r)
-	if f := rejection(rec, r); f != nil {
+	if f := rejection(ctx, rec, r); f != nil {
 		h.AddInput(ctx.Tx, &messages.TurnInput{Time: ctx.Now, Request: r.Number, State: messages.CallState_FAILED, Error: f})
 		noteRefused(ctx, h, r.Number)
 		if !r.Awaited { // the dead letter waits for the end of the round
@@ -57,12 +61,23 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 	return stored
 }
 
+// publish sends a turn's message to its topic. The request has no outcome, so a rejection is a dead letter.
+func publish(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored *messages.Request) {
+	if f := rejection(ctx, rec, r); f != nil {
+		buryRefused(ctx, rec.Call, describeRefusal(stored, f))
+		rec.Note(ctx.Now, call.Rejected, stored.Target+": "+f.Message)
+		return
+	}
+	id := messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, messages.GroupID(r.Partition))
+	requests.Send(ctx, rec, r, idempotency.UnusedID(ctx, rec.ID(), id), nil)
+}
+
 // rejection returns why a request for a call or workflow cannot be sent, or nil.
-func rejection(parent *call.Record, r *messages.Request) *messages.Failure {
+func rejection(ctx *apply.Context, parent *call.Record, r *messages.Request) *messages.Failure {
 	if r.Rejected != nil {
 		return call.Bound(r.Rejected)
 	}
-	if problem := requests.Check(r); problem != "" {
+	if problem := requests.Check(ctx, r); problem != "" {
 		return &messages.Failure{Type: messages.FailureBadResult, Message: problem}
 	}
 	return tags.CheckRequest(parent.Call, r)

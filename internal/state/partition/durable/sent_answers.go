@@ -48,7 +48,7 @@ func sendAnswer(ctx *apply.Context, rec *call.Record, h *journal.Head, r, stored
 	if ctx.Partition.Level >= messages.Level070 {
 		stored.Match = call.Cut(r.Match, messages.MaxMatch)
 	}
-	to, f := messages.CallIDFrom(r.Call), rejection(rec, r)
+	to, f := messages.CallIDFrom(r.Call), rejection(ctx, rec, r)
 	if f == nil && r.Of != 0 {
 		child, open := h.Child(ctx.Tx, r.Of)
 		if to = child.ID; !open {

@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/dead"
 	"github.com/elasticcode/flow/internal/state/partition/state/gate"
+	"github.com/elasticcode/flow/internal/state/partition/state/queue"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/workflows"
 	"github.com/elasticcode/flow/internal/state/shard"
@@ -27,7 +28,7 @@ import (
 // Redrive retries dead letters, each as a new call or message.
 func Redrive(ctx *apply.Context, c *messages.RedriveDead) (*messages.Reply, *messages.Error) {
 	return each(ctx, opRedrive, c.Ids, func(id messages.CallID) (*messages.Reply, *messages.Error) {
-		return redriveOne(ctx, id, c.Owner, c.Successor)
+		return redriveOne(ctx, id, c)
 	})
 }
 
@@ -36,7 +37,7 @@ func Redrive(ctx *apply.Context, c *messages.RedriveDead) (*messages.Reply, *mes
 func RedriveLatest(ctx *apply.Context, id messages.CallID) (bool, *messages.Error) {
 	for ; idempotency.Known(ctx, id); id = dead.RedrivenID(id, ctx.Group) {
 		if _, ok := dead.Find(ctx.Tx, id); ok {
-			_, refusal := redriveOne(ctx, id, "", "")
+			_, refusal := redriveOne(ctx, id, &messages.RedriveDead{})
 			return refusal == nil, refusal
 		}
 	}
@@ -44,7 +45,8 @@ func RedriveLatest(ctx *apply.Context, id messages.CallID) (bool, *messages.Erro
 }
 
 // redriveOne retries one dead letter. A repeated request returns the result of the first.
-func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string) (*messages.Reply, *messages.Error) {
+func redriveOne(ctx *apply.Context, id messages.CallID, c *messages.RedriveDead) (*messages.Reply, *messages.Error) {
+	owner, successor := c.Owner, c.Successor
 	l, ok := dead.Find(ctx.Tx, id)
 	if !ok {
 		again := dead.RedrivenID(id, ctx.Group)
@@ -61,6 +63,9 @@ func redriveOne(ctx *apply.Context, id messages.CallID, owner, successor string)
 	}
 	if owner == "" {
 		owner = l.Shown().Owner
+	}
+	if l.Arrival.GetInput() == gate.TopicMessage {
+		return republish(ctx, l, owner, c)
 	}
 	if l.Arrival != nil {
 		return redriveArrival(ctx, l, owner)
@@ -127,6 +132,34 @@ func redriveWorkflow(ctx *apply.Context, l dead.Content, c *messages.Enqueue) (*
 	return apply.Enqueued(messages.CallIDFrom(c.Id), messages.CallState_RUNNING, false), nil
 }
 
+// republish publishes a topic's dead letter again. If its topic is gone, the command can name the one that has
+// the name now.
+func republish(ctx *apply.Context, l dead.Content, owner string, c *messages.RedriveDead) (reply *messages.Reply, refusal *messages.Error) {
+	a, id := l.Arrival, l.Redriven(ctx.Group)
+	m := &messages.Publish{Id: id.Bytes(), Queue: a.Socket, RoutingKey: a.RoutingKey, Arguments: l.Arguments(ctx.Tx), Owner: owner,
+		Tracking: a.Tracking, Parent: a.Parent, Trace: a.Trace, RunTags: a.RunTags}
+	to := ctx.Group
+	if c.TopicPartition != 0 {
+		m.Queue, to = c.Successor, messages.GroupID(c.TopicPartition)
+	}
+	switch {
+	case to != ctx.Group:
+		id = l.Redriven(to)
+		m.Id, m.CommittedTo = id.Bytes(), a.Name
+		queues.SendCommitted(ctx, m)
+		reply = apply.Enqueued(id, messages.CallState_QUEUED, false)
+	case queue.Load(ctx.Tx, m.Queue) == nil:
+		refusal = messages.Errorf(messages.NotFound, opRedrive, "dead letter "+messages.CallIDFrom(a.Id).String(), "topic %s does not exist", a.Name).
+			WithHint("deploy code that declares it")
+	default:
+		reply, refusal = queues.Republish(ctx, m)
+	}
+	if refusal == nil {
+		retention.DropLetter(ctx, l.Letter)
+	}
+	return reply, refusal
+}
+
 // redriveArrival delivers a message to its target again. The hop count restarts, because a user
 // asked for the retry.
 func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages.Reply, *messages.Error) {
@@ -136,7 +169,7 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 			WithHint("repeat the send if it is still needed, and discard the letter with `flowcli dead drop`")
 	}
 	if q, ok := ctx.Socket(a.Socket); ok && q.Stage == socket.Queue { // a source could not publish the message
-		reply, refusal := queues.Publish(ctx, &messages.Publish{Id: again.Bytes(), Queue: q.ID, RoutingKey: a.RoutingKey, Arguments: l.Arguments(ctx.Tx), Owner: owner})
+		reply, refusal := queues.Republish(ctx, &messages.Publish{Id: again.Bytes(), Queue: q.ID, RoutingKey: a.RoutingKey, Arguments: l.Arguments(ctx.Tx), Owner: owner})
 		if refusal == nil {
 			retention.DropLetter(ctx, l.Letter)
 		}
@@ -152,7 +185,11 @@ func redriveArrival(ctx *apply.Context, l dead.Content, owner string) (*messages
 			return nil, refusal
 		}
 		retention.DropLetter(ctx, l.Letter)
-		queues.Deliver(ctx, &messages.Publish{Id: a.Parent, Arguments: arguments, Owner: owner, Priority: a.Priority, RunTags: a.RunTags}, &messages.Copy{Id: again.Bytes(), Socket: a.Socket, Name: a.Name})
+		m := &messages.Publish{Id: a.Parent, Arguments: arguments, Owner: owner, Priority: a.Priority, RunTags: a.RunTags}
+		if ctx.Partition.Level >= messages.Level080 {
+			m.Tracking = a.Tracking
+		}
+		queues.Deliver(ctx, m, &messages.Copy{Id: again.Bytes(), Socket: a.Socket, Name: a.Name})
 		return apply.Enqueued(again, messages.CallState_QUEUED, false), nil
 	}
 	value := l.Value(ctx.Tx)

@@ -16,6 +16,9 @@
 //
 //   - A publish reaches all matching sockets or none. It is refused if none matches, or if one is
 //     known to be full.
+//   - A topic makes a dead letter of a message that matches nobody. It never refuses one that a method or a
+//     turn has committed.
+//   - A copy goes to the shard that a direct call from this partition would go to.
 //   - The ID of a copy is derived from the publish and the socket, so a repeated publish creates no
 //     call.
 //   - A copy from another partition is not refused for its socket. It waits if the socket is not
@@ -23,5 +26,5 @@
 //
 // # Scenarios
 //
-// See queues.txt and routing/queues.txt in internal/state/scenario/testdata.
+// See queues.txt, topics.txt and the folder routing in internal/state/scenario/testdata.
 package queues

@@ -25,12 +25,24 @@ const opPublish = "publish"
 
 // Publish sends arguments to all sockets of a queue that take its routing key,
 // or to none. It is a call of the queue that has ended when it is answered; its
-// result names the calls that came of it, of which it is parent and run.
+// result names the calls that came of it, of which it is the parent.
 func Publish(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *messages.Error) {
+	if m.CommittedTo != "" {
+		return &messages.Reply{}, acceptMailed(ctx, m)
+	}
+	reply, refusal := publish(ctx, m, true)
+	if isUnmatched(refusal) {
+		return buryUnmatched(ctx, m), nil
+	}
+	return reply, refusal
+}
+
+// Republish is like Publish for a dead letter, which stays if it still matches nobody.
+func Republish(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *messages.Error) {
 	return publish(ctx, m, true)
 }
 
-// PublishPastLimits is like Publish, but also delivers to sockets that are full.
+// PublishPastLimits is like Republish, but also delivers to sockets that are full.
 func PublishPastLimits(ctx *apply.Context, m *messages.Publish) (*messages.Reply, *messages.Error) {
 	return publish(ctx, m, false)
 }
@@ -46,15 +58,16 @@ func publish(ctx *apply.Context, m *messages.Publish, limited bool) (*messages.R
 		}
 		return idempotency.RequireRunTags(ctx, m.RunTags, reply, refusal)
 	}
+	return publishNew(ctx, id, m, limited)
+}
+
+// publishNew is publish for an unused ID.
+func publishNew(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited bool) (*messages.Reply, *messages.Error) {
 	q, takers, refusal := takers(ctx, id, m, limited)
 	if refusal != nil {
 		return nil, refusal
 	}
-	copies := make([]*messages.Copy, len(takers))
-	for i, t := range plant.InMapOrder(plant.MapOrder, takers) {
-		child := idempotency.UnusedIfReused(ctx, id, messages.DeriveCallID(id.String(), t.Socket, 0, messages.GroupID(t.Partition)))
-		copies[i] = &messages.Copy{Id: child.Bytes(), Socket: t.Socket, Name: t.Name}
-	}
+	copies := copiesOf(ctx, id, m, plant.InMapOrder(plant.MapOrder, takers))
 	result := resultOf(copies)
 	record(ctx, q, id, m, result)
 	send(ctx, m, copies)
@@ -78,7 +91,14 @@ func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited
 	if refusal != nil {
 		return nil, nil, refusal
 	}
-	takers, refusal := topic.Select(config, slices.DeleteFunc(queue.Bindings(ctx.Tx, m.Queue), func(b *messages.Binding) bool { return isLeaving(ctx, b) }), m.RoutingKey)
+	bindings, isTopic := queue.Bindings(ctx.Tx, m.Queue), config.Qtype == topic.PubSub
+	if !isTopic { // a leaving subscriber gets a dead letter, because its successor may not be bound yet
+		bindings = slices.DeleteFunc(bindings, func(b *messages.Binding) bool { return isLeaving(ctx, b) })
+	}
+	takers, refusal := topic.Select(config, bindings, m.RoutingKey)
+	if refusal == nil && isTopic {
+		refusal = checkMessage(config, m, takers)
+	}
 	if refusal != nil {
 		return nil, nil, refusal
 	}
@@ -88,8 +108,11 @@ func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited
 			WithHint("combine small arguments into one large argument, which is not copied for each socket")
 	}
 	q, size := ctx.MustSocket(m.Queue), call.Size(m.Arguments)
+	if !limited {
+		return q, takers, nil
+	}
 	for _, t := range takers {
-		if refusal := checkTaker(ctx, q, t, size); limited && refusal != nil {
+		if refusal := checkTaker(ctx, q, t, size); refusal != nil {
 			return nil, nil, refusal
 		}
 	}
@@ -140,7 +163,8 @@ func resultOf(copies []*messages.Copy) []byte {
 // record keeps a publish as a call of its queue, which ends at once.
 func record(ctx *apply.Context, q *socket.Socket, id messages.CallID, m *messages.Publish, result []byte) {
 	size := call.Size(m.Arguments)
-	rec := calls.Accept(ctx, q, id, &messages.Enqueue{Arguments: m.Arguments, Content: m.Content, Owner: m.Owner, Priority: m.Priority, Trace: m.Trace, RunTags: m.RunTags}, size)
+	rec := calls.Accept(ctx, q, id, &messages.Enqueue{Arguments: m.Arguments, Content: m.Content, Owner: m.Owner, Priority: m.Priority, Trace: m.Trace, RunTags: m.RunTags,
+		Tracking: m.Tracking, Parent: m.Parent}, size)
 	rec.State, rec.RoutingKey = messages.CallState_QUEUED, m.RoutingKey
 	ctx.Enter(q, rec.State, size)
 	calls.Terminate(ctx, q, rec, messages.CallState_FINISHED, plugs.Ending{Result: result})
@@ -209,16 +233,29 @@ func Deliver(ctx *apply.Context, m *messages.Publish, c *messages.Copy) {
 		gates.NewDeadLetter(ctx, asArrival(m, c, id), storedtext.TargetGone.At(ctx.Partition.Level, k.Config.Name))
 		return
 	}
-	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Arguments: m.GetArguments(), Owner: m.GetOwner(), Priority: m.GetPriority(),
-		Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}, call.Size(m.GetArguments()))
+	if c.Problem != "" {
+		gates.NewDeadLetter(ctx, asArrival(m, c, id), c.Problem)
+		return
+	}
+	args := argumentsOf(m, c)
+	rec := calls.Accept(ctx, k, id, &messages.Enqueue{Arguments: args, Owner: m.GetOwner(), Priority: m.GetPriority(),
+		Tracking: RunOf(m), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}, call.Size(args))
 	rec.RoutingKey = m.GetRoutingKey()
 	calls.Wait(ctx, k, rec)
 }
 
+// RunOf returns the tracking ID of a publish and its copies.
+func RunOf(m *messages.Publish) []byte {
+	if len(m.GetTracking()) > 0 {
+		return m.Tracking
+	}
+	return m.GetId()
+}
+
 // asArrival returns a copy in the form of a dead letter.
 func asArrival(m *messages.Publish, c *messages.Copy, id messages.CallID) *messages.Arrival {
-	return &messages.Arrival{Id: id.Bytes(), Socket: c.Socket, Name: c.Name, Arguments: m.GetArguments(), Owner: m.GetOwner(),
-		Priority: m.GetPriority(), Tracking: m.GetId(), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}
+	return &messages.Arrival{Id: id.Bytes(), Socket: c.Socket, Name: c.Name, Arguments: argumentsOf(m, c), Owner: m.GetOwner(),
+		Priority: m.GetPriority(), Tracking: RunOf(m), Parent: m.GetId(), Trace: messages.Follows(m.GetTrace()), RunTags: m.GetRunTags()}
 }
 
 // expectSocket makes a socket that a queue's home partition has heard of before this

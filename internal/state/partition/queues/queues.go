@@ -37,10 +37,11 @@ func Configure(ctx *apply.Context, c *messages.ConfigureQueue) (*messages.Reply,
 	return &messages.Reply{}, nil
 }
 
-// Bind applies a socket's binding from the model.
+// Bind applies a socket's binding from the model, or a processor's changes to its subscriptions.
 func Bind(ctx *apply.Context, c *messages.Bind) (*messages.Reply, *messages.Error) {
 	refusal := apply.CheckID("bind", "queue", c.Queue)
-	if refusal == nil {
+	isOfTopic := len(c.Bound)+len(c.Unbound) > 0
+	if refusal == nil && !isOfTopic {
 		refusal = apply.CheckID("bind", "socket", c.GetBinding().GetSocket())
 	}
 	if refusal == nil && queue.Load(ctx.Tx, c.Queue) == nil {
@@ -49,6 +50,13 @@ func Bind(ctx *apply.Context, c *messages.Bind) (*messages.Reply, *messages.Erro
 	switch {
 	case refusal != nil:
 		return nil, refusal
+	case isOfTopic:
+		for _, id := range c.Unbound {
+			queue.Unbind(ctx.Tx, c.Queue, id)
+		}
+		for _, b := range c.Bound {
+			queue.Bind(ctx.Tx, c.Queue, b)
+		}
 	case c.Gone:
 		queue.Unbind(ctx.Tx, c.Queue, c.Binding.Socket)
 	default:

@@ -1,4 +1,4 @@
-// Package requests sends the calls and workflows that actors and durable functions submit.
+// Package requests sends the calls, workflows and messages that actors and durable functions submit.
 package requests
 
 import (
@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/idempotency"
 	"github.com/elasticcode/flow/internal/state/partition/lineage"
+	"github.com/elasticcode/flow/internal/state/partition/queues"
 	"github.com/elasticcode/flow/internal/state/partition/reruns"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -23,7 +24,7 @@ import (
 var Commands = []apply.Command{apply.On(SendCall)}
 
 // Check describes why a resolved request for a call or workflow is malformed, or returns "".
-func Check(r *messages.Request) string { return calls.CheckRequest(r) }
+func Check(ctx *apply.Context, r *messages.Request) string { return calls.CheckRequest(ctx, r) }
 
 // Partition returns the partition in which a request creates its call.
 func Partition(ctx *apply.Context, r *messages.Request) messages.GroupID {
@@ -33,6 +34,10 @@ func Partition(ctx *apply.Context, r *messages.Request) messages.GroupID {
 // Send creates the call or workflow of a request that passed Check, later in the same command. step
 // is nil for the request of a plain method. The mailbox's limits do not apply.
 func Send(ctx *apply.Context, parent *call.Record, r *messages.Request, id messages.CallID, step *messages.Step) {
+	if calls.Publishes(ctx, r) {
+		publish(ctx, parent, r, id)
+		return
+	}
 	m := &messages.SendCall{Name: cmp.Or(r.Name, r.Target), Step: step, Call: lineage.Submitted(parent.Call, r.RunTags, &messages.Enqueue{
 		Id: id.Bytes(), Socket: r.Socket, Arguments: r.Arguments, Delay: r.Delay, NotBefore: r.NotBefore,
 		Owner: calls.AccountOf(ctx, ctx.MustSocket(parent.Socket)), Priority: cmp.Or(r.Priority, parent.Priority),
@@ -57,6 +62,14 @@ func Send(ctx *apply.Context, parent *call.Record, r *messages.Request, id messa
 			values.Mail(ctx, id.Partition(), m)
 		}
 	})
+}
+
+// publish sends a message to its topic. It does not inherit a priority, which would change the topic's order.
+func publish(ctx *apply.Context, parent *call.Record, r *messages.Request, id messages.CallID) {
+	e := lineage.Submitted(parent.Call, r.RunTags, &messages.Enqueue{})
+	m := &messages.Publish{Id: id.Bytes(), Queue: r.Socket, CommittedTo: r.Name, RoutingKey: r.RoutingKey, Optional: r.Optional, Arguments: r.Arguments,
+		Owner: calls.AccountOf(ctx, ctx.MustSocket(parent.Socket)), Tracking: e.Tracking, Parent: e.Parent, Trace: e.Trace, RunTags: e.RunTags}
+	ctx.Later(func() { queues.SendCommitted(ctx, m) })
 }
 
 func startWorkflow(ctx *apply.Context, m *messages.SendCall, encoded []byte) {

@@ -58,6 +58,8 @@ func ReferencesIn(m proto.Message) (refs []messages.Reference) {
 		for _, e := range m.Entries {
 			refs = append(append(refs, e.Arguments.References()...), messages.References(e.Input.GetValue(), e.Unread.GetValue())...)
 		}
+	case *messages.Publish:
+		refs = m.GetArguments().References()
 	case *messages.FanOut:
 		refs = m.GetPublish().GetArguments().References()
 	}

@@ -18,6 +18,7 @@ from .descriptions import describe
 from .functions import REWRITE, Function, rewriting_method
 from .limits import with_limits
 from .project import check_declarations, has_table
+from .topics import with_topics
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -179,7 +180,7 @@ class App:
 
     def manifest(self) -> bytes:
         functions = [with_limits(entry, everything=index == 0) for index, entry in enumerate(self.declared["functions"])]
-        return json.dumps(dict(self.declared, functions=functions)).encode()
+        return json.dumps(dict(self.declared, functions=with_topics(functions))).encode()
 
     def find(self, name: str, in_context: bool = False) -> Function:
         try:

@@ -11,6 +11,7 @@ from .bundled._settings import as_text
 from .descriptions import describe_types
 from .limits import with_limits
 from .project import check_declarations
+from .topics import with_topics
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -33,7 +34,7 @@ def describe_module(module: ModuleType) -> bytes:
             if value.__module__ == module.__name__:
                 describe_types(manifest, entry, value)
             manifest["functions"].append(with_limits(entry, everything="__durable__" in vars(value)))
-    return json.dumps(manifest).encode()
+    return json.dumps(dict(manifest, functions=with_topics(manifest["functions"]))).encode()
 
 
 def add_actor(manifest: dict[str, list[Any]], cls: type) -> None:

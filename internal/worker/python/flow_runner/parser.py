@@ -220,10 +220,11 @@ class Declarations:
     def __init__(self, tree, text, defined):
         self.text, self.lines, self.defined = text, text.splitlines(keepends=True), defined
         self.has_limits = "shared_limit" in text and any("shared_limit" in (getattr(node, "arg", ""), getattr(node, "value", "")) for node in ast.walk(tree))
-        self.has_limits |= "Limit" in text and any(map(is_limit_class, ast.walk(tree)))
+        self.has_limits |= "Limit" in text and any(is_package_name(node, "Limit") for node in ast.walk(tree))
+        self.has_topics = "Topic" in text and any(is_package_name(node, "Topic") for node in ast.walk(tree))
         self.names = {}  # the package's names, by their spelling in this module
         for node in ast.walk(tree) if "elasticcode" in text else ():
-            for name in ("task", "durable", "actor", "readonly", "webhook", *HOOKS, *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
+            for name in ("task", "durable", "actor", "readonly", "webhook", "subscribe", *HOOKS, *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
                 for alias in node.names:
                     if isinstance(node, ast.Import):
                         if alias.name == "elasticcode" or alias.name.startswith("elasticcode.") and not alias.asname:
@@ -283,6 +284,10 @@ class Declarations:
         }
         if self.has_limits and ("durable" in used or any(setting["name"] == "shared_limit" for setting in entry["settings"])):
             entry["settings"].append({"name": "limits", "value": "Limit(…)", "unread": True})  # a worker reports the declarations
+        if "subscribe" in used:
+            entry["settings"].append({"name": "subscribe", "value": "@subscribe(…)", "unread": True})
+        if self.has_topics:
+            entry["settings"].append({"name": "topics", "value": "[]"})  # a worker reports the names
         if used.keys() & HOOKS:
             entry["hook"] = True
         if "webhook" in used:
@@ -544,11 +549,11 @@ def literal_schema(node) -> dict:
     return {"default": None} if value is None else {"type": JSON_TYPES[type(value).__name__], "x-inferred": True, "default": value}
 
 
-def is_limit_class(node: ast.AST) -> bool:
-    """Reports whether a node imports or names elasticcode.Limit."""
+def is_package_name(node: ast.AST, name: str) -> bool:
+    """Reports whether a node imports or names a member of the package elasticcode."""
     if isinstance(node, ast.ImportFrom):
-        return node.module == "elasticcode" and any(alias.name == "Limit" for alias in node.names)
-    return dotted(node) == "elasticcode.Limit"
+        return node.module == "elasticcode" and any(alias.name == name for alias in node.names)
+    return dotted(node) == "elasticcode." + name
 
 
 def is_public_method(node):

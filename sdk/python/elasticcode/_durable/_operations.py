@@ -85,6 +85,8 @@ class Operations(Transaction):
 
     def submit(self, fields: dict[str, Any], args: str, tree: str = "") -> Request:
         self.check_change()
+        if fields.get("kind") == "publish":
+            return self._add(Request(fields, args), f"publish\n{fields['target']}\n{fields.get('routing_key', '')}\n{_canonical(args)}")
         return self._add(Request(fields, args, tree), f"workflow\n{_canonical(tree)}\n{_canonical(args)}" if tree else f"call\n{fields['target']}\n{_canonical(args)}")
 
     def step(self, name: str, function: Callable[[], Any], policy: Json) -> Request:

@@ -91,6 +91,8 @@ def _label(request: Json) -> str:
     kind = request.get("kind", "call")
     if kind == "step":
         return f"the step {request.get('target')}"
+    if kind == "publish":
+        return f"a message to the topic {request.get('target')}"
     if request.get("event"):
         return f"an {'ask' if kind == 'ask' else 'answer'} for the event {request['event']}"
     return str(request.get("target")) if kind == "call" else "a workflow" if kind == "workflow" else "a cancellation"

@@ -452,7 +452,7 @@ class Execution(Operations):
 
     def _number(self, request: Request, number: int) -> None:
         request.number, self._last_request = number, max(number, self._last_request)
-        if request.cancels is None and request.fields["kind"] not in ("answer", "answer_socket", "answer_match"):
+        if request.cancels is None and request.fields["kind"] not in ("answer", "answer_socket", "answer_match", "publish"):
             self._open[number] = request
 
     def _end(self, members: list[str]) -> Ending:

@@ -87,6 +87,7 @@ class Transaction:
     # A deployed commit can install an earlier release of this package, which reads these two before it uses an option.
     has_call_options = True
     level = 15
+    publishes = True  # submit() accepts the kind "publish"
     commits_answers = False  # otherwise a method sends its answers immediately
     is_ahead = False  # the method may have started from an uncommitted state
     postponed = False

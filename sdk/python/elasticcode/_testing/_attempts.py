@@ -23,7 +23,7 @@ from .._values._originals import read_state
 from ..call import _local, _local_artifacts, _local_checkpoints
 from ..errors import Refused, Retry, Snooze
 from ..tree import Tree
-from . import _answers, _policies, _reloads, _signature
+from . import _answers, _messages, _policies, _reloads, _signature
 from ._event_loop import outside_loop, shared_loop
 from ._failures import Stalled, failure_of
 from ._injection import Attempt, FaultyAttempt, Stopped
@@ -202,7 +202,7 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
         scheduler.fail(call, violation)
         return
     requests = changes.get("requests", ())
-    children = {request["number"]: scheduler.child(call, request) for request in requests if "event" not in request}
+    children = {request["number"]: scheduler.child(call, request) for request in requests if "event" not in request and request["kind"] != "publish"}
     if rejected := next((child for child in children.values() if isinstance(child, dict)), None):
         scheduler.fail(call, rejected)
         return
@@ -212,6 +212,8 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
     for request in requests:
         if "event" in request:
             _answers.send(scheduler, call, request, sent)
+        elif request["kind"] == "publish":
+            _messages.commit(scheduler, call, request)
         else:
             scheduler.send(sent[request["number"]])
     scheduler.end(call, {"state": "finished", "result": result.decode()})

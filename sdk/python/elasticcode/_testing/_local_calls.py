@@ -39,6 +39,7 @@ from ._not_modelled import not_modelled
 from ._payloads import Json, answer_of, arguments_of, request_for
 from ._records import ActorKey, Document, LocalCall, Scope
 from ._sockets import Method, is_durable, is_generator, is_readonly
+from ._topics import Topics
 
 T = TypeVar("T")
 
@@ -69,6 +70,7 @@ class Scheduler:
         self._run_call, self.settings = run, settings
         self.hooks, self.differences = Hooks(), Differences(settings, plan is not None, strict)
         self.limits = Limits(settings)
+        self.topics = Topics(functions, settings)
         self.now = time.time_ns() // 1000
         self.calls: dict[str, LocalCall] = {}
         self.stored_answers = StoredAnswers()

@@ -124,6 +124,9 @@ class _Offline(_client.Here):
         return {"id": _client.new_key(), "state": "queued"}
 
     def ask(self, method: str, request: Mapping[str, Any], wait: float = 0.0, patience: float = 0.0, parent: str = "") -> dict[str, Any]:
+        if method == "Tasks/Publish":
+            _print_unsent(request["queue"], request["data"])
+            return {}
         if method in ("Workflows/Answer", "Workflows/AnswerSocket"):
             _print_unsent(f"an answer for the event {request['event']}", request.get("data", ""))
             return {}

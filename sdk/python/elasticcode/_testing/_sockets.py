@@ -96,7 +96,10 @@ def settings_by_socket(given: Functions | Iterable[Functions]) -> dict[str, dict
 def _settings(function: Any) -> dict[str, Any]:
     if isinstance(function, Method):
         return {**canonical(vars(function.cls).get("__actor_settings__", {})), **_settings(function.function)}
-    return canonical(settings) if isinstance(settings := getattr(function, "__task__", None), dict) else {}
+    settings = canonical(declared) if isinstance(declared := getattr(function, "__task__", None), dict) else {}
+    if "subscribe" in settings and "per" in settings and "batch" not in settings:  # it names a field of the message
+        settings["per"] = f"{next(iter(signature_of(function).parameters), '')}.{settings['per']}"
+    return settings
 
 
 def _warn_of_typos(stand_ins: Iterable[str], found: Mapping[str, Any]) -> None:

@@ -15,7 +15,7 @@ from .._durable._replay import VERSION, CheckedExecution, Ending, Program
 from .._durable._topics import topic
 from .._durable._turn_loop import Stall
 from .._values import _codec
-from . import _answers, _injection, _signature
+from . import _answers, _injection, _messages, _signature
 from ._event_loop import outside_loop
 from ._failures import Stalled, failure_of
 from ._local_calls import Scheduler
@@ -103,6 +103,9 @@ def _request(scheduler: Scheduler, call: LocalCall, request: Json) -> None:
         return
     if "event" in request:
         _answers.send(scheduler, call, request, call.children)
+        return
+    if request["kind"] == "publish":
+        _messages.commit(scheduler, call, request)
         return
     child = scheduler.child(call, request)
     if isinstance(child, dict):

@@ -13,6 +13,10 @@ import (
 // socket, so it must not be delivered.
 const RefusedSend = "refused send"
 
+// TopicMessage is the input of a dead arrival that a topic has not published. Its socket is the topic, or is
+// empty if no topic had its name.
+const TopicMessage = "topic message"
+
 // AsCall returns an arrival as a call, for display. A joined arrival shows the call that it joined,
 // under its own ID.
 func AsCall(view kv.View, a *messages.Arrival) *messages.Call {
@@ -48,6 +52,9 @@ func UnjoinedCall(a *messages.Arrival) *messages.Call {
 		c.State, c.Error = messages.CallState_FAILED, &messages.Failure{Type: "dead_letter", Message: a.Reason}
 		if a.Input == RefusedSend {
 			c.Error.Type = "refused_send"
+		}
+		if a.Input == TopicMessage {
+			c.Error.Type, c.RoutingKey = messages.FailureUnpublished, a.RoutingKey
 		}
 	case messages.ArrivalState_ARRIVAL_CANCELLED:
 		c.State = messages.CallState_CANCELLED

@@ -194,7 +194,7 @@ func (s *Socket) CrowdedAnew(c *messages.ConfigureSocket) (full bool, stuffed []
 }
 
 func (s *Socket) crowded(c *messages.ConfigureSocket, wasFull bool, wereStuffed []string) (full bool, stuffed []string) {
-	if len(c.Incoming) == 0 && c.Queue == "" || s.Stage != Open {
+	if len(c.Incoming) == 0 && c.Queue == "" && len(c.Topics) == 0 || s.Stage != Open {
 		return false, nil
 	}
 	calls, bytes := s.Backlog()

@@ -1,0 +1,154 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/elasticcode/flow/cmd/bench/harness"
+	"github.com/elasticcode/flow/cmd/bench/report"
+	"github.com/elasticcode/flow/messages"
+)
+
+const (
+	topicRounds   = 3
+	topicInFlight = 64
+	topicActors   = 1000
+)
+
+// topicBench has a network with the program testdata/topics.
+type topicBench struct {
+	goBench
+	harness.Options
+}
+
+// Topics measures what publishing costs, how shards raise the rate into actors, and whether a subscriber's
+// backlog delays another. Each runs only on request.
+func Topics(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
+	for _, row := range []struct {
+		name    string
+		nodes   int
+		measure func(topicBench, context.Context) error
+	}{{"topic costs", 1, topicBench.costs}, {"topic shards", 3, topicBench.shards}, {"topic backlog", 1, topicBench.backlog}} {
+		if !o.Requests(row.name) {
+			continue
+		}
+		own := o
+		own.Flags = slices.Concat(o.Flags, []string{"--partitions", "3"})
+		w, err := harness.StartNetwork(ctx, own, filepath.Join(dir, row.name), row.nodes)
+		if err != nil {
+			return err
+		}
+		b := topicBench{goBench{w, filepath.Join(w.Dir, "project"), r}, o}
+		if err = b.deploy(ctx, "cmd/bench/testdata/topics", []string{"--name=topics", "--concurrency=6"}); err == nil {
+			err = row.measure(b, ctx)
+		}
+		if w.Close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func topicMessage() *string { return new(fmt.Sprintf(`{"actor":%d}`, rand.IntN(topicActors))) }
+
+func (b topicBench) publish(ctx context.Context, topic, key string) (*messages.PublishResponse, error) {
+	return b.Clients[0].Publish(ctx, &messages.PublishRequest{Queue: topic, Topic: true, RoutingKey: key, Data: topicMessage()})
+}
+
+// drained repeats a send, and waits for the calls. It returns the nodes' CPU time for each send, and their rate.
+func (b topicBench) drained(ctx context.Context, send func(context.Context) error) (micros, rate float64, err error) {
+	before, began := b.CPUTime(), time.Now()
+	f := harness.ClosedLoop(ctx, topicInFlight, b.Each, 1, func(ctx context.Context, _ int) error { return send(ctx) })
+	if f.Failed > 0 {
+		return 0, 0, fmt.Errorf("a send failed: %s", f.Error)
+	}
+	for open := true; open && err == nil; err = harness.Pause(ctx, 20*time.Millisecond) {
+		page, err := b.Clients[0].ListCalls(ctx, &messages.ListCallsRequest{Unfinished: true, Rows: 1, NoTotal: true})
+		if err != nil {
+			return 0, 0, err
+		}
+		open = len(page.Calls) > 0
+	}
+	return float64((b.CPUTime() - before).Microseconds()) / float64(f.Done), float64(f.Done) / time.Since(began).Seconds(), err
+}
+
+func (b topicBench) publishing(topic string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		_, err := b.publish(ctx, topic, "")
+		return err
+	}
+}
+
+func (b topicBench) costs(ctx context.Context) error {
+	submit := func(ctx context.Context) error {
+		_, err := b.Clients[0].Submit(ctx, &messages.RunRequest{Socket: "topics.only", Data: topicMessage()})
+		return err
+	}
+	var costs [3][]float64
+	for range 1 + topicRounds {
+		for i, send := range []func(context.Context) error{submit, b.publishing("one"), b.publishing("four")} {
+			micros, _, err := b.drained(ctx, send)
+			if err != nil {
+				return err
+			}
+			costs[i] = append(costs[i], micros)
+		}
+	}
+	median := func(i int) float64 { return harness.MedianOf(costs[i][1:]) } // the first round warms up
+	b.report.AddRatio("the node's CPU time, a message to one subscriber / one submitted call", median(1), median(0))
+	b.report.AddRatio("the node's CPU time, a message to four subscribers / four submitted calls", median(2), 4*median(0))
+	return nil
+}
+
+func (b topicBench) shards(ctx context.Context) error {
+	var rates [2]float64
+	for i, shards := range []string{"1", "3"} {
+		if out, err := b.flowcli(ctx, "update", "processor", "topics", "--shards", shards).CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		for range 2 { // the first load creates the actors, or waits for their move
+			var err error
+			if _, rates[i], err = b.drained(ctx, b.publishing("eight")); err != nil {
+				return err
+			}
+		}
+	}
+	b.report.AddRatio("messages per second into actors of eight classes, three shards / one", rates[1], rates[0])
+	return nil
+}
+
+// backlog compares the time until the subscriber fast has finished, with and without Options.Buffered calls of stuck.
+func (b topicBench) backlog(ctx context.Context) error {
+	latency := func(key string) report.Figure {
+		return harness.ClosedLoop(ctx, bystanders, b.Each, 1, func(ctx context.Context, _ int) error {
+			response, err := b.publish(ctx, "pair", key)
+			if err == nil {
+				_, err = b.Clients[0].Result(ctx, response.Calls[0].Id, time.Minute) // fast is the first by name
+			}
+			return err
+		})
+	}
+	latency("free.fast") // warms up
+	without := latency("free.fast")
+	report.Progress("publishing %d messages that wait", b.Buffered)
+	err := harness.Parallel(topicInFlight, b.Buffered, func(int) error {
+		_, err := b.publish(ctx, "pair", "stuck.only")
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := settle(ctx, b.Network); err != nil {
+		return err
+	}
+	beside := latency("stuck.fast")
+	if without.Failed+beside.Failed > 0 {
+		return fmt.Errorf("a message failed: %s%s", without.Error, beside.Error)
+	}
+	b.report.AddRatio(fmt.Sprintf("a subscriber's p99, beside one with %d waiting calls / without it", b.Buffered), beside.P99, without.P99)
+	return nil
+}
