@@ -90,7 +90,8 @@ class OnANode(Deployment):
         poison = calls.pop(13)
         self.assertEqual([call.get() for call in calls.values()], [1, 2, 3])
         self.assertRaises(RemoteError, poison.get)
-        self.assertEqual([letter["call"]["id"] for letter in self.json("ls", "dead", "--socket", "fragile.fragile")["letters"]], [poison.id])
+        (letter,) = self.flowcli("-o", "jsonl", "ls", "dead").splitlines()
+        self.assertIn(poison.id, letter)
 
     def test_the_largest_batch_gives_each_caller_its_result(self) -> None:
         self.deploy("large")
