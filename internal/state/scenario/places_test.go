@@ -248,6 +248,7 @@ func TestAPausedCallInALimitKeepsNoSlotsFromOtherShards(t *testing.T) {
 	for socket, args := range map[string]string{"Cart.pay": "ben", "charge": "1"} {
 		s := newLimited(t, 3, "concurrency=1")
 		s.expect("", "update socket "+socket+" calls_paused", "submit "+socket+" as=a args="+args, "submit resize as=(i, j, k, order)", "advance 1s")
+		s.expect("", "submit "+socket+" as=b args="+args) // the shard notices that it has lent its slot
 		s.expect("", "finish i", "advance 1s")
 		if n := len(s.callsIn(messages.CallState_RUNNING)); n != 3 {
 			t.Errorf("while %s is paused, %d calls run, want 3", socket, n)
