@@ -56,6 +56,9 @@ func placedPart(key string) string {
 	return key
 }
 
+// IsCacheKey reports whether a mailbox key has the form of that of a cached result.
+func IsCacheKey(key string) bool { return placedPart(key) != key }
+
 // BatchOwners returns the partitions that can have accepted a batch for a class, or for a socket that spreads by key.
 func BatchOwners(r *messages.Route) []messages.GroupID {
 	widest := uint32(1)

@@ -22,14 +22,15 @@ func HoldMoving(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 }
 
-// AdmitMoved reverses HoldMoving, and lets the call arrive at its actor or key.
-func AdmitMoved(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+// AdmitMoved reverses HoldMoving, and lets the call arrive at its actor or key. Unless it merges, it ignores busy,
+// debounce and cache, because one shard would have queued it before they were set.
+func AdmitMoved(ctx *apply.Context, k *socket.Socket, rec *call.Record, merges bool) {
 	unhold(ctx, k, rec)
 	if rec.Keyed() && rec.Supervised() {
 		EndDeadlocks(ctx, rec.ID())
 	}
 	expires := rec.Expires
-	if rec.Expires = 0; !isMerged(ctx, k, rec) {
+	if rec.Expires = 0; !merges || !isMerged(ctx, k, rec) {
 		enterMailboxUntil(ctx, k, rec, expires)
 	}
 	ctx.Settle(k)

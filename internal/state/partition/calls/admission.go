@@ -7,6 +7,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
+	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/stable"
 )
@@ -174,6 +175,9 @@ func arrive(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 
 // isMerged calls merge if the rules of a call's key need that.
 func isMerged(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
+	if k.Config.Keys.GetCache() > 0 && !shard.IsCacheKey(rec.MailboxKey) && ctx.Partition.Level >= messages.Level080 {
+		return false // its key is from the setting per, so the key's other calls can have other arguments
+	}
 	return rec.Keyed() && rec.Scope == k.Number && keyed.Merges(k.Config.Keys) && merge(ctx, k, rec)
 }
 

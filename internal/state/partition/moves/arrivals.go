@@ -206,7 +206,7 @@ func admitHeldOfKey(ctx *apply.Context, name move.Name, key string, budget int) 
 			return admitted
 		}
 		rec := calls.Load(ctx, held[0].Seq)
-		calls.AdmitMoved(ctx, ctx.MustSocket(rec.Socket), rec)
+		calls.AdmitMoved(ctx, ctx.MustSocket(rec.Socket), rec, held[0].Merges)
 	}
 	editTransit(ctx, name, key, func(c *move.Class, t *move.Transit) {
 		if hostOf(c, t) != 0 { // the remaining calls wait for the key's next visit
@@ -237,7 +237,7 @@ func admitHeld(ctx *apply.Context, name move.Name, actorID string, budget int) (
 			rec := calls.Load(ctx, held.Seq)
 			k := ctx.MustSocket(rec.Socket)
 			noteLeaving(ctx, c, t, rec)
-			calls.AdmitMoved(ctx, k, rec)
+			calls.AdmitMoved(ctx, k, rec, false)
 			admitted++
 		}
 	})

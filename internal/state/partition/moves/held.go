@@ -49,13 +49,12 @@ func (Protocol) Hold(ctx *apply.Context, k *socket.Socket, rec *call.Record) boo
 
 // holdFor holds a call until its actor has arrived under a route. The caller saves the class.
 func holdFor(ctx *apply.Context, c *move.Class, t *move.Transit, k *socket.Socket, rec *call.Record, version uint32) {
-	c.Hold(ctx.Tx, t.Actor, move.HeldCall{Seq: rec.Seq, Version: version})
+	c.Hold(ctx.Tx, t.Actor, move.HeldCall{Seq: rec.Seq, Version: version, Merges: c.IsKeys() && keyed.Merges(k.Config.Keys)})
 	c.SaveTransit(ctx.Tx, t)
 	if hostOf(c, t) != 0 {
 		relayLater(ctx, c.Name, t.Actor, 0)
-	} else {
-		registerWait(ctx, c, t, rec, version)
 	}
+	registerWait(ctx, c, t, rec, version)
 	calls.HoldMoving(ctx, k, rec)
 }
 

@@ -101,10 +101,14 @@ func relayToHost(ctx *apply.Context, c *move.Class, t *move.Transit, budget int)
 			relayLater(ctx, c.Name, t.Actor, 0)
 			break
 		}
-		if held.Version >= t.Awaited[0] {
-			rec := calls.Load(ctx, held.Seq)
-			calls.RelayAdmitted(ctx, ctx.MustSocket(rec.Socket), rec, host)
+		if held.Version < t.Awaited[0] {
+			continue
 		}
+		k := ctx.MustSocket(call.At(ctx.Tx, call.Place{Seq: held.Seq}).Socket)
+		if !held.Merges || k.Stage != socket.Open { // the host would merge or refuse it, so it and the later calls wait for the key
+			break
+		}
+		calls.RelayAdmitted(ctx, k, calls.Load(ctx, held.Seq), host)
 	}
 	return len(waiting)
 }

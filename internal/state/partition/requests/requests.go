@@ -106,7 +106,8 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 		return
 	}
 	k, ok := ctx.Socket(m.Call.Socket)
-	if !ok || k.Stage != socket.Open {
+	wasAccepted := len(m.RelayOf) > 0 && ctx.Partition.Level >= messages.Level080 // by another shard, before the deletion
+	if !ok || k.Stage != socket.Open && (k.Stage != socket.Draining || !wasAccepted) {
 		fail(ctx, m, messages.FailureNoSocket, "socket "+m.Name+" was deleted")
 		return
 	}

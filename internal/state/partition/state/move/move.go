@@ -10,7 +10,7 @@
 //	V/q/ ACTOR          the actor may be ready to leave
 //	V/p/ CLASS to(1) id the actor is ready, but waits for disk space or for other large actors
 //	V/d                 the set of partitions that are low on disk space
-//	V/h/ ACTOR seq(8)   a call that waits for the actor to arrive: the version of its route
+//	V/h/ ACTOR seq(8)   a call that waits for the actor to arrive: the version of its route, and 1 if it merges
 //	V/w/ CLASS          the class waits for acknowledgements of the outbox
 //	V/b/ from(16) held(16)         a Wait: its ACTOR
 //	V/a/ ACTOR from(16) held(16)   the same Wait
@@ -267,6 +267,7 @@ func (c *Class) Unqueue(tx kv.Tx, actor string) {
 type HeldCall struct {
 	Seq     uint64
 	Version uint32 // of the route that has sent it here
+	Merges  bool   // the rules of its key had busy, debounce or cache when it arrived
 }
 
 func (n Name) heldKey(actor string, seq uint64) []byte {
@@ -275,7 +276,11 @@ func (n Name) heldKey(actor string, seq uint64) []byte {
 
 // Hold adds a call to those that wait for an actor.
 func (n Name) Hold(tx kv.Tx, actor string, h HeldCall) {
-	tx.Set(n.heldKey(actor, h.Seq), binary.BigEndian.AppendUint32(nil, h.Version))
+	value := binary.BigEndian.AppendUint32(nil, h.Version)
+	if h.Merges {
+		value = append(value, 1)
+	}
+	tx.Set(n.heldKey(actor, h.Seq), value)
 }
 
 // Unhold reverses Hold.
@@ -301,7 +306,7 @@ func (n Name) HeldFrom(view kv.View, actor string, from uint64, limit int) (call
 		if len(calls) == limit {
 			break
 		}
-		calls = append(calls, HeldCall{binary.BigEndian.Uint64(key[len(key)-8:]), binary.BigEndian.Uint32(value)})
+		calls = append(calls, HeldCall{binary.BigEndian.Uint64(key[len(key)-8:]), binary.BigEndian.Uint32(value), len(value) > 4})
 	}
 	return calls
 }
