@@ -7,6 +7,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -229,6 +230,9 @@ func subtract(a, b []string) []string {
 	return rest
 }
 
+// cutID matches a call's ID at the end of a shortened note. It has no name, and its third group has the partition.
+var cutID = regexp.MustCompile(`(\b[0-9a-f]{8}-[0-9a-f]{4}-)[0-9a-f-]*$`)
+
 // playInTwin plays the command with an index, after the raise if that is due.
 func (w *world) playInTwin(index int, p played) (o outcome) {
 	o.err = p.line.Try(func() {
@@ -239,7 +243,10 @@ func (w *world) playInTwin(index int, p played) (o outcome) {
 		if slices.Contains(readsHome, p.line.Name) {
 			w.output = nil
 		}
-		o.lines = slices.Sorted(slices.Values(w.Changes()))
+		for _, line := range w.Changes() {
+			o.lines = append(o.lines, cutID.ReplaceAllString(line, "$1"))
+		}
+		slices.Sort(o.lines)
 		o.exported = slices.Sorted(slices.Values(w.exportChanges()))
 		for _, g := range w.groups {
 			script.Check(g.checkInvariants())
