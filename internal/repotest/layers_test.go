@@ -32,8 +32,8 @@ var layers = []layer{
 	// Every replica computes these. See TestPurePackagesArePure.
 	{name: "commitlevel", folders: "internal/state/commitlevel", imports: "messages"},
 	{name: "codec", folders: "internal/state/partition/state/codec", imports: "messages kv"},
-	{name: "records", folders: "internal/state/outbox internal/state/queueroute internal/state/shard internal/state/storedtext internal/state/partition/state/gap", imports: "messages kv plant codec"},
-	{name: "state", folders: "internal/state/partition internal/state/model internal/state/access", imports: "messages kv plant codec records conditions commitlevel"},
+	{name: "records", folders: "internal/state/outbox internal/state/queueroute internal/state/shard internal/state/storedtext internal/state/partition/state/gap internal/state/access", imports: "messages kv plant codec"},
+	{name: "state", folders: "internal/state/partition internal/state/model", imports: "messages kv plant codec records conditions commitlevel"},
 
 	// Servers and clients share these libraries.
 	{name: "formats", imports: "messages", inTests: "testenv", folders: `internal/api/spread internal/calendar internal/connectors/signature internal/api/yamlpaste

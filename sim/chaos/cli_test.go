@@ -110,7 +110,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 		{"ad queue -n x", 2, []string{"flowcli ad", "flowcli add"}},
 		{"add queu -n x", 2, []string{"flowcli add queu", "flowcli add queue"}},
 		{"add queue --nmae x", 2, []string{"--nmae", "--name"}},
-		{"add queue -n x -t star", 2, []string{`"star"`, "direct, fanout, topic"}},
+		{"add queue -n x -t star", 2, []string{`"star"`, "direct, fanout, pubsub, topic"}},
 		{"ls calls --state done", 2, []string{`"done"`, "finished"}},
 		{"add node x", 2, []string{"manually"}},
 		// What others need.

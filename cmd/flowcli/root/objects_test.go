@@ -126,7 +126,7 @@ func TestAddNeedsItsFields(t *testing.T) {
 	complains(t, s.run("add", "queue"), 2, "missing name")
 	complains(t, s.run("add", "processor", "-n", "p"), 2, "-g/--gitrepo and -m/--module")
 	complains(t, s.run("add", "socket", "-n", "p", "-q", "q"), 2, "-pn/--processor and -t/--function")
-	complains(t, s.run("add", "queue", "-n", "q", "-t", "star"), 2, `--type "star"`, "direct, fanout, topic")
+	complains(t, s.run("add", "queue", "-n", "q", "-t", "star"), 2, `--type "star"`, "direct, fanout, pubsub, topic")
 	complains(t, s.run("add", "queue", "-n", "q", "--message-ttl", "soon"), 2, `--message-ttl "soon"`, "500ms")
 	complains(t, s.run("add", "processor", "-n", "p", "-g", "g", "-m", "m", "-rq", "/does/not/exist"), 2, "/does/not/exist", "no such file")
 	complains(t, s.run("add", "processor", "-n", "p", "-g", "g", "-m", "m", "-d", "-rs", "stopped"), 2, "cannot be used together")

@@ -75,7 +75,7 @@ func Advance(c Context) {
 // waits until no delivery can overtake the configuration of its socket.
 func bind(c Context, processor string, r *messages.StoredBindings) {
 	sent, wanted := byTopic(r.Topics), wantedBindings(c, processor)
-	ids := slices.Concat(slices.Collect(maps.Keys(sent)), slices.Collect(maps.Keys(wanted)))
+	ids := slices.Concat(slices.Sorted(maps.Keys(sent)), slices.Sorted(maps.Keys(wanted)))
 	slices.Sort(ids)
 	pending := r.Awaited
 	r.Topics = nil

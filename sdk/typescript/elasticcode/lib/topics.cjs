@@ -4,7 +4,7 @@
 const { sending } = require('./answers.cjs');
 const { defaultNetwork, testNetworks } = require('./default_network.cjs');
 const { Refused } = require('./errors.cjs');
-const { registry } = require('./registry.cjs');
+const { PUBLISH, registry } = require('./registry.cjs');
 const { checkOptions, encodeInput } = require('./request.cjs');
 const { runTagChanges } = require('./run_tags.cjs');
 const { isSchema, validateNow } = require('./schemas.cjs');
@@ -12,10 +12,7 @@ const worker = require('./worker.cjs');
 
 const NAME = /^\w[\w.-]{0,79}$/;
 
-/** The method of a network that sends a Publication. */
-const PUBLISH = Symbol('publish');
-
-/** @typedef {{topic: string, message: unknown, optional: boolean} & import('../index').PublishOptions} Publication */
+/** @typedef {import('./registry.cjs').Publication} Publication */
 
 /** @param {unknown} name */
 function checkName(name) {
@@ -61,4 +58,4 @@ function subscriptionsOf(name, { subscribe, binding, actor }) {
   return JSON.stringify([subscribe].flat().map((each) => ({ topic: each instanceof Topic ? each.name : checkName(each), binding, actor })));
 }
 
-module.exports = { PUBLISH, Topic, subscriptionsOf };
+module.exports = { Topic, subscriptionsOf };
