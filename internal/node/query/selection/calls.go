@@ -114,12 +114,13 @@ func (s *Selection) findChildren(ctx context.Context, parents []messages.CallID)
 		return err
 	}
 	isParent := func(id []byte) bool {
-		return wanted[messages.CallIDFrom(id)] || s.Calls[messages.CallIDFrom(id)] != nil
+		parent := messages.CallIDFrom(id)
+		return wanted[parent] || s.Calls[parent] != nil && !s.shared[parent]
 	}
 	return Scan(ctx, s.source, s.Groups, q, func(_ messages.GroupID, page *messages.ErasablePage) error {
 		for _, c := range page.Calls {
 			if slices.ContainsFunc(c.Parents, isParent) {
-				s.add(c)
+				s.addAll(c, true)
 			} else if s.kept++; s.kept > maxRelatives {
 				q.Runs = nil
 			} else {
@@ -133,16 +134,36 @@ func (s *Selection) findChildren(ctx context.Context, parents []messages.CallID)
 }
 
 // add selects a call and its known descendants.
-func (s *Selection) add(first *messages.Erasable) {
-	for queue := []*messages.Erasable{first}; len(queue) > 0; queue = queue[1:] {
+func (s *Selection) add(c *messages.Erasable) { s.addAll(c, false) }
+
+// addAll is like add. isChild says that the call was found through one of its parents.
+//
+// A batch that also has unselected members holds their data too. So an export omits it, and an erasure
+// deletes its record, but not the calls that it has sent.
+func (s *Selection) addAll(first *messages.Erasable, isChild bool) {
+	for queue := []*messages.Erasable{first}; len(queue) > 0; queue, isChild = queue[1:], true {
 		c, id := queue[0], messages.CallIDFrom(queue[0].Id)
-		if s.Calls[id].GetEnded() || s.Calls[id] != nil && s.source.Frozen() {
+		isFollowed := s.Calls[id] != nil && !s.shared[id]
+		if isFollowed && (s.Calls[id].Ended || s.source.Frozen()) {
 			continue
 		}
+		if isChild && !isFollowed && s.hasOtherMembers(c) {
+			if !s.source.Frozen() {
+				s.Calls[id], s.shared[id] = c, true
+			}
+			continue
+		}
+		delete(s.shared, id)
 		s.Calls[id], s.unscanned = c, append(s.unscanned, id)
 		queue = append(queue, s.relatives[id]...)
 		delete(s.relatives, id)
 	}
+}
+
+// hasOtherMembers reports whether a call is a batch with a member that is not selected.
+func (s *Selection) hasOtherMembers(c *messages.Erasable) bool {
+	isBatch := messages.BatchedSocket(c.Socket) != c.Socket
+	return isBatch && slices.ContainsFunc(c.Parents, func(member []byte) bool { return s.Calls[messages.CallIDFrom(member)] == nil })
 }
 
 // stored returns the IDs whose partitions exist.

@@ -83,3 +83,35 @@ func TestMemoryOfASearchIsLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestASharedBatchSelectsNoDataOfItsOtherMembers(t *testing.T) {
+	id := func(i int) messages.CallID { return messages.DeriveCallID("test", "", uint64(i), 1) }
+	ada, bob, batch, mail := id(1), id(2), id(3), id(4)
+	for _, c := range []struct {
+		op          string
+		named, want []messages.CallID
+	}{
+		{"export", []messages.CallID{ada}, []messages.CallID{ada}},
+		{"erase", []messages.CallID{ada}, []messages.CallID{ada, batch}},
+		{"export", []messages.CallID{ada, bob}, []messages.CallID{ada, bob, batch, mail}},
+		{"erase", []messages.CallID{ada, bob}, []messages.CallID{ada, bob, batch, mail}},
+		{"erase", []messages.CallID{batch}, []messages.CallID{batch, mail}},
+	} {
+		var source Source = &pagedSource{calls: []*messages.Erasable{{Id: ada.Bytes()}, {Id: bob.Bytes()},
+			{Id: batch.Bytes(), Socket: messages.BatchSocket("shop.digest"), Parents: [][]byte{ada.Bytes(), bob.Bytes()}},
+			{Id: mail.Bytes(), Parents: [][]byte{batch.Bytes()}}}}
+		if c.op == "export" {
+			source = Snapshots{source}
+		}
+		request := new(messages.EraseRequest)
+		for _, named := range c.named {
+			request.Ids = append(request.Ids, named.String())
+		}
+		s, _ := Parse(kv.NewMap(), c.op, request)
+		s.Groups = []messages.GroupID{1}
+		err := s.FindCalls(t.Context(), source, nil)
+		if err != nil || len(s.Calls) != len(c.want) || slices.ContainsFunc(c.want, func(id messages.CallID) bool { return s.Calls[id] == nil }) {
+			t.Errorf("%s %v: got %v, %v, want %v", c.op, c.named, s.Calls, err, c.want)
+		}
+	}
+}

@@ -42,12 +42,13 @@ type Selection struct {
 	relatives map[messages.CallID][]*messages.Erasable // unselected calls, by parent
 	kept      int                                      // the number of relatives
 	runs      map[string]bool                          // the runs that a scan has returned
+	shared    map[messages.CallID]bool                 // the selected batches whose children are not selected
 }
 
 // Parse checks a request against the model. op is the operation that errors name.
 func Parse(view kv.View, op string, m Request) (*Selection, error) {
 	s := &Selection{op: op, tag: m.GetTag(), Where: m.GetWhere(), Calls: map[messages.CallID]*messages.Erasable{},
-		relatives: map[messages.CallID][]*messages.Erasable{}, runs: map[string]bool{}}
+		relatives: map[messages.CallID][]*messages.Erasable{}, runs: map[string]bool{}, shared: map[messages.CallID]bool{}}
 	if refusal := s.check(m); refusal != nil {
 		return nil, refusal
 	}

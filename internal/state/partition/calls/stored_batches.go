@@ -107,13 +107,25 @@ func takeMembers(ctx *apply.Context, p *processor.Processor, k *socket.Socket, f
 	if key.Limit(rules) == 1 {
 		passable = 0
 	}
+	// The stored key is not enough, because a call keeps it when per changes.
+	var group, problem string
+	if rules.Per != "" {
+		group, problem = keyAt(ctx, rules, first.Args)
+	}
+	isInGroup := func(rec *call.Record, args *messages.Arguments) bool {
+		if rules.Per == "" {
+			return tags.SameRunTags(rec.Call, first.Call)
+		}
+		own, ownProblem := keyAt(ctx, rules, args)
+		return own == group && cmp.Or(problem, ownProblem) == ""
+	}
 	for e := range key.Entries(ctx.Tx) {
 		if len(members) >= terms.size || size >= messages.FullBatchBytes || passable < 0 {
 			break
 		}
 		rec := Load(ctx, e.Seq)
 		args := ctx.Recent.Calls.Arguments(ctx.Tx, rec)
-		if size+rec.Size > messages.MaxValue/2 || termsOf(ctx, p, k, rec) != terms || rules.Per == "" && !tags.SameRunTags(rec.Call, first.Call) || !isBatchable(ctx, p, k, rec, args) {
+		if size+rec.Size > messages.MaxValue/2 || termsOf(ctx, p, k, rec) != terms || !isInGroup(rec, args) || !isBatchable(ctx, p, k, rec, args) {
 			passable--
 			continue
 		}
