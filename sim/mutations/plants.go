@@ -214,7 +214,7 @@ func mutations() []mutation {
 		{bug: plant.NotifyOnFailure, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.PublishOnFailure, pkg: "sim/checkers", test: topicWalk},
 		{bug: plant.SwitchBeforeBind, pkg: "sim/checkers", test: topicWalk},
-		{bug: plant.DeliveryByOldRoute, pkg: "sim/checkers", test: topicWalk},
+		{bug: plant.DeliveryByOldRoute, pkg: "internal/state/scenario", test: "TestScenarios/shards/topics", story: true},
 		{bug: plant.ReminderLosesTags, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.StaleTagIndex, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.MapReadIgnoresTag, pkg: "sim/checkers", test: statefulWalk},
