@@ -16,3 +16,11 @@ func (c *Client) Read(ctx context.Context, m *messages.RunRequest) (*messages.Ca
 		return answer(to.actors.Read(ctx, connect.NewRequest(m)))
 	})
 }
+
+// Live waits until a read-only method's result differs from the one that the request's cursor names. The
+// response has no call if the request has timed out.
+func (c *Client) Live(ctx context.Context, m *messages.LiveRequest) (*messages.LiveResponse, error) {
+	return do(ctx, c, func(ctx context.Context, to *lane) (*messages.LiveResponse, error) {
+		return answer(to.actors.Live(ctx, connect.NewRequest(m)))
+	})
+}

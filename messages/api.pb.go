@@ -5150,6 +5150,186 @@ func (x *WatchActorRequest) GetTimeout() int64 {
 	return 0
 }
 
+type LiveRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name or ID of a read-only method's socket.
+	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
+	// The arguments, as in RunRequest. The first one is the actor's ID.
+	Data *string `protobuf:"bytes,2,opt,name=data,proto3,oneof" json:"data,omitempty"`
+	// As in RunRequest.
+	Positional []string `protobuf:"bytes,3,rep,name=positional,proto3" json:"positional,omitempty"`
+	// As in RunRequest.
+	Named map[string]string `protobuf:"bytes,4,rep,name=named,proto3" json:"named,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// As in RunRequest.
+	Order []string `protobuf:"bytes,5,rep,name=order,proto3" json:"order,omitempty"`
+	// As in RunRequest.
+	Unset []string `protobuf:"bytes,6,rep,name=unset,proto3" json:"unset,omitempty"`
+	// As in RunRequest.
+	RunTags []string `protobuf:"bytes,7,rep,name=run_tags,json=runTags,proto3" json:"run_tags,omitempty"`
+	// As in RunRequest.
+	ProtectedTags []string `protobuf:"bytes,8,rep,name=protected_tags,json=protectedTags,proto3" json:"protected_tags,omitempty"`
+	// The cursor of the previous response. If it is empty, any result is returned.
+	Cursor string `protobuf:"bytes,9,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	// How long to wait, in milliseconds. The default and maximum are 20 seconds.
+	Timeout       int64 `protobuf:"varint,10,opt,name=timeout,proto3" json:"timeout,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LiveRequest) Reset() {
+	*x = LiveRequest{}
+	mi := &file_messages_api_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LiveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LiveRequest) ProtoMessage() {}
+
+func (x *LiveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LiveRequest.ProtoReflect.Descriptor instead.
+func (*LiveRequest) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *LiveRequest) GetSocket() string {
+	if x != nil {
+		return x.Socket
+	}
+	return ""
+}
+
+func (x *LiveRequest) GetData() string {
+	if x != nil && x.Data != nil {
+		return *x.Data
+	}
+	return ""
+}
+
+func (x *LiveRequest) GetPositional() []string {
+	if x != nil {
+		return x.Positional
+	}
+	return nil
+}
+
+func (x *LiveRequest) GetNamed() map[string]string {
+	if x != nil {
+		return x.Named
+	}
+	return nil
+}
+
+func (x *LiveRequest) GetOrder() []string {
+	if x != nil {
+		return x.Order
+	}
+	return nil
+}
+
+func (x *LiveRequest) GetUnset() []string {
+	if x != nil {
+		return x.Unset
+	}
+	return nil
+}
+
+func (x *LiveRequest) GetRunTags() []string {
+	if x != nil {
+		return x.RunTags
+	}
+	return nil
+}
+
+func (x *LiveRequest) GetProtectedTags() []string {
+	if x != nil {
+		return x.ProtectedTags
+	}
+	return nil
+}
+
+func (x *LiveRequest) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
+func (x *LiveRequest) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+type LiveResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The method's latest result or failure. Unset if the request has timed out.
+	Call *CallInfo `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"`
+	// The cursor for the next request.
+	Cursor        string `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LiveResponse) Reset() {
+	*x = LiveResponse{}
+	mi := &file_messages_api_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LiveResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LiveResponse) ProtoMessage() {}
+
+func (x *LiveResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_api_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LiveResponse.ProtoReflect.Descriptor instead.
+func (*LiveResponse) Descriptor() ([]byte, []int) {
+	return file_messages_api_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *LiveResponse) GetCall() *CallInfo {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *LiveResponse) GetCursor() string {
+	if x != nil {
+		return x.Cursor
+	}
+	return ""
+}
+
 type WatchActorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The notifications after the offset, up to about 256 KiB. Empty if the request timed out.
@@ -5162,7 +5342,7 @@ type WatchActorResponse struct {
 
 func (x *WatchActorResponse) Reset() {
 	*x = WatchActorResponse{}
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5174,7 +5354,7 @@ func (x *WatchActorResponse) String() string {
 func (*WatchActorResponse) ProtoMessage() {}
 
 func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[63]
+	mi := &file_messages_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5187,7 +5367,7 @@ func (x *WatchActorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchActorResponse.ProtoReflect.Descriptor instead.
 func (*WatchActorResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{63}
+	return file_messages_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *WatchActorResponse) GetNotifications() []*Notification {
@@ -5217,7 +5397,7 @@ type Notification struct {
 
 func (x *Notification) Reset() {
 	*x = Notification{}
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5229,7 +5409,7 @@ func (x *Notification) String() string {
 func (*Notification) ProtoMessage() {}
 
 func (x *Notification) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[64]
+	mi := &file_messages_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5242,7 +5422,7 @@ func (x *Notification) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notification.ProtoReflect.Descriptor instead.
 func (*Notification) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{64}
+	return file_messages_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *Notification) GetValue() string {
@@ -5287,7 +5467,7 @@ type SetActorRequest struct {
 
 func (x *SetActorRequest) Reset() {
 	*x = SetActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5299,7 +5479,7 @@ func (x *SetActorRequest) String() string {
 func (*SetActorRequest) ProtoMessage() {}
 
 func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[65]
+	mi := &file_messages_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5312,7 +5492,7 @@ func (x *SetActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetActorRequest.ProtoReflect.Descriptor instead.
 func (*SetActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{65}
+	return file_messages_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SetActorRequest) GetClass() string {
@@ -5376,7 +5556,7 @@ type RewriteActorsRequest struct {
 
 func (x *RewriteActorsRequest) Reset() {
 	*x = RewriteActorsRequest{}
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5388,7 +5568,7 @@ func (x *RewriteActorsRequest) String() string {
 func (*RewriteActorsRequest) ProtoMessage() {}
 
 func (x *RewriteActorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[66]
+	mi := &file_messages_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5401,7 +5581,7 @@ func (x *RewriteActorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActorsRequest.ProtoReflect.Descriptor instead.
 func (*RewriteActorsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{66}
+	return file_messages_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RewriteActorsRequest) GetClass() string {
@@ -5428,7 +5608,7 @@ type RewriteActorsResponse struct {
 
 func (x *RewriteActorsResponse) Reset() {
 	*x = RewriteActorsResponse{}
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5440,7 +5620,7 @@ func (x *RewriteActorsResponse) String() string {
 func (*RewriteActorsResponse) ProtoMessage() {}
 
 func (x *RewriteActorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[67]
+	mi := &file_messages_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5453,7 +5633,7 @@ func (x *RewriteActorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActorsResponse.ProtoReflect.Descriptor instead.
 func (*RewriteActorsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{67}
+	return file_messages_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RewriteActorsResponse) GetCalls() []string {
@@ -5477,7 +5657,7 @@ type DeleteActorRequest struct {
 
 func (x *DeleteActorRequest) Reset() {
 	*x = DeleteActorRequest{}
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5489,7 +5669,7 @@ func (x *DeleteActorRequest) String() string {
 func (*DeleteActorRequest) ProtoMessage() {}
 
 func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[68]
+	mi := &file_messages_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5502,7 +5682,7 @@ func (x *DeleteActorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteActorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteActorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{68}
+	return file_messages_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DeleteActorRequest) GetClass() string {
@@ -5553,14 +5733,16 @@ type ActorInfo struct {
 	// The value of the indexed attribute, as JSON. Only `Find` sets it.
 	IndexValue string `protobuf:"bytes,12,opt,name=index_value,json=indexValue,proto3" json:"index_value,omitempty"`
 	// The partition that stores the actor. 0 unless its processor has shards.
-	Partition     uint32 `protobuf:"varint,910,opt,name=partition,proto3" json:"partition,omitempty"`
+	Partition uint32 `protobuf:"varint,910,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The actor's visits, oldest first. Only `Get` sets them.
+	Visits        []*Visit `protobuf:"bytes,45,rep,name=visits,proto3" json:"visits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorInfo) Reset() {
 	*x = ActorInfo{}
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5572,7 +5754,7 @@ func (x *ActorInfo) String() string {
 func (*ActorInfo) ProtoMessage() {}
 
 func (x *ActorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[69]
+	mi := &file_messages_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5585,7 +5767,7 @@ func (x *ActorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorInfo.ProtoReflect.Descriptor instead.
 func (*ActorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{69}
+	return file_messages_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ActorInfo) GetActorId() string {
@@ -5679,6 +5861,13 @@ func (x *ActorInfo) GetPartition() uint32 {
 	return 0
 }
 
+func (x *ActorInfo) GetVisits() []*Visit {
+	if x != nil {
+		return x.Visits
+	}
+	return nil
+}
+
 // A reminder, which is a future call that an actor has scheduled to one of its own methods.
 type ReminderInfo struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -5699,7 +5888,7 @@ type ReminderInfo struct {
 
 func (x *ReminderInfo) Reset() {
 	*x = ReminderInfo{}
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5711,7 +5900,7 @@ func (x *ReminderInfo) String() string {
 func (*ReminderInfo) ProtoMessage() {}
 
 func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[70]
+	mi := &file_messages_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5724,7 +5913,7 @@ func (x *ReminderInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReminderInfo.ProtoReflect.Descriptor instead.
 func (*ReminderInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{70}
+	return file_messages_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ReminderInfo) GetMethod() string {
@@ -5784,7 +5973,7 @@ type GetJournalRequest struct {
 
 func (x *GetJournalRequest) Reset() {
 	*x = GetJournalRequest{}
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5796,7 +5985,7 @@ func (x *GetJournalRequest) String() string {
 func (*GetJournalRequest) ProtoMessage() {}
 
 func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[71]
+	mi := &file_messages_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5809,7 +5998,7 @@ func (x *GetJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJournalRequest.ProtoReflect.Descriptor instead.
 func (*GetJournalRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{71}
+	return file_messages_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GetJournalRequest) GetId() string {
@@ -5846,7 +6035,7 @@ type UpgradeRequest struct {
 
 func (x *UpgradeRequest) Reset() {
 	*x = UpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5858,7 +6047,7 @@ func (x *UpgradeRequest) String() string {
 func (*UpgradeRequest) ProtoMessage() {}
 
 func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[72]
+	mi := &file_messages_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5871,7 +6060,7 @@ func (x *UpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{72}
+	return file_messages_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *UpgradeRequest) GetId() string {
@@ -5920,7 +6109,7 @@ type RewindRequest struct {
 
 func (x *RewindRequest) Reset() {
 	*x = RewindRequest{}
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5932,7 +6121,7 @@ func (x *RewindRequest) String() string {
 func (*RewindRequest) ProtoMessage() {}
 
 func (x *RewindRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[73]
+	mi := &file_messages_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5945,7 +6134,7 @@ func (x *RewindRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindRequest.ProtoReflect.Descriptor instead.
 func (*RewindRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{73}
+	return file_messages_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RewindRequest) GetId() string {
@@ -6015,7 +6204,7 @@ type RewindResponse struct {
 
 func (x *RewindResponse) Reset() {
 	*x = RewindResponse{}
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6027,7 +6216,7 @@ func (x *RewindResponse) String() string {
 func (*RewindResponse) ProtoMessage() {}
 
 func (x *RewindResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[74]
+	mi := &file_messages_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6040,7 +6229,7 @@ func (x *RewindResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindResponse.ProtoReflect.Descriptor instead.
 func (*RewindResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{74}
+	return file_messages_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RewindResponse) GetPlan() *RewindPlan {
@@ -6091,7 +6280,7 @@ type RepairCallsRequest struct {
 
 func (x *RepairCallsRequest) Reset() {
 	*x = RepairCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6103,7 +6292,7 @@ func (x *RepairCallsRequest) String() string {
 func (*RepairCallsRequest) ProtoMessage() {}
 
 func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[75]
+	mi := &file_messages_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6116,7 +6305,7 @@ func (x *RepairCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsRequest.ProtoReflect.Descriptor instead.
 func (*RepairCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{75}
+	return file_messages_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RepairCallsRequest) GetIds() []string {
@@ -6213,7 +6402,7 @@ type RepairCallsResponse struct {
 
 func (x *RepairCallsResponse) Reset() {
 	*x = RepairCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6414,7 @@ func (x *RepairCallsResponse) String() string {
 func (*RepairCallsResponse) ProtoMessage() {}
 
 func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[76]
+	mi := &file_messages_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6427,7 @@ func (x *RepairCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCallsResponse.ProtoReflect.Descriptor instead.
 func (*RepairCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{76}
+	return file_messages_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RepairCallsResponse) GetCalls() []*RepairedCall {
@@ -6300,7 +6489,7 @@ type Journal struct {
 
 func (x *Journal) Reset() {
 	*x = Journal{}
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6312,7 +6501,7 @@ func (x *Journal) String() string {
 func (*Journal) ProtoMessage() {}
 
 func (x *Journal) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[77]
+	mi := &file_messages_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6325,7 +6514,7 @@ func (x *Journal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Journal.ProtoReflect.Descriptor instead.
 func (*Journal) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{77}
+	return file_messages_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Journal) GetCall() *CallInfo {
@@ -6490,7 +6679,7 @@ type GetRecordingRequest struct {
 
 func (x *GetRecordingRequest) Reset() {
 	*x = GetRecordingRequest{}
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6502,7 +6691,7 @@ func (x *GetRecordingRequest) String() string {
 func (*GetRecordingRequest) ProtoMessage() {}
 
 func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[78]
+	mi := &file_messages_api_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6515,7 +6704,7 @@ func (x *GetRecordingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordingRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{78}
+	return file_messages_api_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *GetRecordingRequest) GetId() string {
@@ -6592,7 +6781,7 @@ type Recording struct {
 
 func (x *Recording) Reset() {
 	*x = Recording{}
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6604,7 +6793,7 @@ func (x *Recording) String() string {
 func (*Recording) ProtoMessage() {}
 
 func (x *Recording) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[79]
+	mi := &file_messages_api_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6617,7 +6806,7 @@ func (x *Recording) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recording.ProtoReflect.Descriptor instead.
 func (*Recording) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{79}
+	return file_messages_api_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Recording) GetCall() *CallInfo {
@@ -6770,7 +6959,7 @@ type GetRecordedProcessorRequest struct {
 
 func (x *GetRecordedProcessorRequest) Reset() {
 	*x = GetRecordedProcessorRequest{}
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6782,7 +6971,7 @@ func (x *GetRecordedProcessorRequest) String() string {
 func (*GetRecordedProcessorRequest) ProtoMessage() {}
 
 func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[80]
+	mi := &file_messages_api_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6795,7 +6984,7 @@ func (x *GetRecordedProcessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRecordedProcessorRequest.ProtoReflect.Descriptor instead.
 func (*GetRecordedProcessorRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{80}
+	return file_messages_api_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *GetRecordedProcessorRequest) GetProcessor() string {
@@ -6830,7 +7019,7 @@ type RecordedProcessor struct {
 
 func (x *RecordedProcessor) Reset() {
 	*x = RecordedProcessor{}
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6842,7 +7031,7 @@ func (x *RecordedProcessor) String() string {
 func (*RecordedProcessor) ProtoMessage() {}
 
 func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[81]
+	mi := &file_messages_api_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6855,7 +7044,7 @@ func (x *RecordedProcessor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedProcessor.ProtoReflect.Descriptor instead.
 func (*RecordedProcessor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{81}
+	return file_messages_api_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RecordedProcessor) GetName() string {
@@ -6921,7 +7110,7 @@ type RecordedSocket struct {
 
 func (x *RecordedSocket) Reset() {
 	*x = RecordedSocket{}
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6933,7 +7122,7 @@ func (x *RecordedSocket) String() string {
 func (*RecordedSocket) ProtoMessage() {}
 
 func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[82]
+	mi := &file_messages_api_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6946,7 +7135,7 @@ func (x *RecordedSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordedSocket.ProtoReflect.Descriptor instead.
 func (*RecordedSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{82}
+	return file_messages_api_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RecordedSocket) GetName() string {
@@ -6991,7 +7180,7 @@ type ItemsRequest struct {
 
 func (x *ItemsRequest) Reset() {
 	*x = ItemsRequest{}
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7003,7 +7192,7 @@ func (x *ItemsRequest) String() string {
 func (*ItemsRequest) ProtoMessage() {}
 
 func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[83]
+	mi := &file_messages_api_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7016,7 +7205,7 @@ func (x *ItemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsRequest.ProtoReflect.Descriptor instead.
 func (*ItemsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{83}
+	return file_messages_api_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ItemsRequest) GetId() string {
@@ -7054,7 +7243,7 @@ type ItemsResponse struct {
 
 func (x *ItemsResponse) Reset() {
 	*x = ItemsResponse{}
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7066,7 +7255,7 @@ func (x *ItemsResponse) String() string {
 func (*ItemsResponse) ProtoMessage() {}
 
 func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[84]
+	mi := &file_messages_api_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7079,7 +7268,7 @@ func (x *ItemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsResponse.ProtoReflect.Descriptor instead.
 func (*ItemsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{84}
+	return file_messages_api_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ItemsResponse) GetItems() []string {
@@ -7115,7 +7304,7 @@ type Position struct {
 
 func (x *Position) Reset() {
 	*x = Position{}
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7127,7 +7316,7 @@ func (x *Position) String() string {
 func (*Position) ProtoMessage() {}
 
 func (x *Position) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[85]
+	mi := &file_messages_api_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7140,7 +7329,7 @@ func (x *Position) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Position.ProtoReflect.Descriptor instead.
 func (*Position) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{85}
+	return file_messages_api_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Position) GetGroup() uint32 {
@@ -7214,7 +7403,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7226,7 +7415,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[86]
+	mi := &file_messages_api_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7239,7 +7428,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{86}
+	return file_messages_api_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RunRequest) GetSocket() string {
@@ -7411,7 +7600,7 @@ type SubmitResponse struct {
 
 func (x *SubmitResponse) Reset() {
 	*x = SubmitResponse{}
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7423,7 +7612,7 @@ func (x *SubmitResponse) String() string {
 func (*SubmitResponse) ProtoMessage() {}
 
 func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[87]
+	mi := &file_messages_api_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7436,7 +7625,7 @@ func (x *SubmitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitResponse.ProtoReflect.Descriptor instead.
 func (*SubmitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{87}
+	return file_messages_api_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *SubmitResponse) GetId() string {
@@ -7532,7 +7721,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7544,7 +7733,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[88]
+	mi := &file_messages_api_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7557,7 +7746,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{88}
+	return file_messages_api_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *SubmitBatchRequest) GetSocket() string {
@@ -7696,7 +7885,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7708,7 +7897,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[89]
+	mi := &file_messages_api_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7721,7 +7910,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{89}
+	return file_messages_api_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *SubmitBatchResponse) GetFirst() string {
@@ -7778,7 +7967,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7790,7 +7979,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[90]
+	mi := &file_messages_api_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7803,7 +7992,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{90}
+	return file_messages_api_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *SendRequest) GetItems() []*SendItem {
@@ -7858,7 +8047,7 @@ type SendItem struct {
 
 func (x *SendItem) Reset() {
 	*x = SendItem{}
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7870,7 +8059,7 @@ func (x *SendItem) String() string {
 func (*SendItem) ProtoMessage() {}
 
 func (x *SendItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[91]
+	mi := &file_messages_api_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7883,7 +8072,7 @@ func (x *SendItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendItem.ProtoReflect.Descriptor instead.
 func (*SendItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{91}
+	return file_messages_api_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *SendItem) GetRun() *RunRequest {
@@ -7924,7 +8113,7 @@ type SendResponse struct {
 
 func (x *SendResponse) Reset() {
 	*x = SendResponse{}
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7936,7 +8125,7 @@ func (x *SendResponse) String() string {
 func (*SendResponse) ProtoMessage() {}
 
 func (x *SendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[92]
+	mi := &file_messages_api_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7949,7 +8138,7 @@ func (x *SendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResponse.ProtoReflect.Descriptor instead.
 func (*SendResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{92}
+	return file_messages_api_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *SendResponse) GetResults() []*SendResult {
@@ -7988,7 +8177,7 @@ type SendResult struct {
 
 func (x *SendResult) Reset() {
 	*x = SendResult{}
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8000,7 +8189,7 @@ func (x *SendResult) String() string {
 func (*SendResult) ProtoMessage() {}
 
 func (x *SendResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[93]
+	mi := &file_messages_api_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8013,7 +8202,7 @@ func (x *SendResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendResult.ProtoReflect.Descriptor instead.
 func (*SendResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{93}
+	return file_messages_api_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *SendResult) GetId() string {
@@ -8076,7 +8265,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8088,7 +8277,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[94]
+	mi := &file_messages_api_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8101,7 +8290,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{94}
+	return file_messages_api_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *WaitRequest) GetItems() []*WaitItem {
@@ -8133,7 +8322,7 @@ type WaitItem struct {
 
 func (x *WaitItem) Reset() {
 	*x = WaitItem{}
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8145,7 +8334,7 @@ func (x *WaitItem) String() string {
 func (*WaitItem) ProtoMessage() {}
 
 func (x *WaitItem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[95]
+	mi := &file_messages_api_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8158,7 +8347,7 @@ func (x *WaitItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitItem.ProtoReflect.Descriptor instead.
 func (*WaitItem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{95}
+	return file_messages_api_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *WaitItem) GetId() string {
@@ -8192,7 +8381,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8204,7 +8393,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[96]
+	mi := &file_messages_api_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8217,7 +8406,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{96}
+	return file_messages_api_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *WaitResponse) GetResults() []*WaitResult {
@@ -8241,7 +8430,7 @@ type WaitResult struct {
 
 func (x *WaitResult) Reset() {
 	*x = WaitResult{}
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8253,7 +8442,7 @@ func (x *WaitResult) String() string {
 func (*WaitResult) ProtoMessage() {}
 
 func (x *WaitResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[97]
+	mi := &file_messages_api_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8266,7 +8455,7 @@ func (x *WaitResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResult.ProtoReflect.Descriptor instead.
 func (*WaitResult) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{97}
+	return file_messages_api_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *WaitResult) GetItem() uint32 {
@@ -8329,7 +8518,7 @@ type PublishRequest struct {
 
 func (x *PublishRequest) Reset() {
 	*x = PublishRequest{}
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8341,7 +8530,7 @@ func (x *PublishRequest) String() string {
 func (*PublishRequest) ProtoMessage() {}
 
 func (x *PublishRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[98]
+	mi := &file_messages_api_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8354,7 +8543,7 @@ func (x *PublishRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishRequest.ProtoReflect.Descriptor instead.
 func (*PublishRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{98}
+	return file_messages_api_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *PublishRequest) GetQueue() string {
@@ -8471,7 +8660,7 @@ type PublishResponse struct {
 
 func (x *PublishResponse) Reset() {
 	*x = PublishResponse{}
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8483,7 +8672,7 @@ func (x *PublishResponse) String() string {
 func (*PublishResponse) ProtoMessage() {}
 
 func (x *PublishResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[99]
+	mi := &file_messages_api_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8496,7 +8685,7 @@ func (x *PublishResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishResponse.ProtoReflect.Descriptor instead.
 func (*PublishResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{99}
+	return file_messages_api_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *PublishResponse) GetId() string {
@@ -8546,7 +8735,7 @@ type PublishedCall struct {
 
 func (x *PublishedCall) Reset() {
 	*x = PublishedCall{}
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8558,7 +8747,7 @@ func (x *PublishedCall) String() string {
 func (*PublishedCall) ProtoMessage() {}
 
 func (x *PublishedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[100]
+	mi := &file_messages_api_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8571,7 +8760,7 @@ func (x *PublishedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PublishedCall.ProtoReflect.Descriptor instead.
 func (*PublishedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{100}
+	return file_messages_api_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *PublishedCall) GetSocket() string {
@@ -8603,7 +8792,7 @@ type StreamRequest struct {
 
 func (x *StreamRequest) Reset() {
 	*x = StreamRequest{}
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8615,7 +8804,7 @@ func (x *StreamRequest) String() string {
 func (*StreamRequest) ProtoMessage() {}
 
 func (x *StreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[101]
+	mi := &file_messages_api_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8628,7 +8817,7 @@ func (x *StreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamRequest.ProtoReflect.Descriptor instead.
 func (*StreamRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{101}
+	return file_messages_api_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *StreamRequest) GetTag() uint64 {
@@ -8672,7 +8861,7 @@ type StreamResponse struct {
 
 func (x *StreamResponse) Reset() {
 	*x = StreamResponse{}
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8684,7 +8873,7 @@ func (x *StreamResponse) String() string {
 func (*StreamResponse) ProtoMessage() {}
 
 func (x *StreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[102]
+	mi := &file_messages_api_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8697,7 +8886,7 @@ func (x *StreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamResponse.ProtoReflect.Descriptor instead.
 func (*StreamResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{102}
+	return file_messages_api_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *StreamResponse) GetTag() uint64 {
@@ -8760,7 +8949,7 @@ type Gate struct {
 
 func (x *Gate) Reset() {
 	*x = Gate{}
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8772,7 +8961,7 @@ func (x *Gate) String() string {
 func (*Gate) ProtoMessage() {}
 
 func (x *Gate) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[103]
+	mi := &file_messages_api_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8785,7 +8974,7 @@ func (x *Gate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Gate.ProtoReflect.Descriptor instead.
 func (*Gate) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{103}
+	return file_messages_api_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Gate) GetSocket() string {
@@ -8870,7 +9059,7 @@ type GateInput struct {
 
 func (x *GateInput) Reset() {
 	*x = GateInput{}
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8882,7 +9071,7 @@ func (x *GateInput) String() string {
 func (*GateInput) ProtoMessage() {}
 
 func (x *GateInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[104]
+	mi := &file_messages_api_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8895,7 +9084,7 @@ func (x *GateInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateInput.ProtoReflect.Descriptor instead.
 func (*GateInput) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{104}
+	return file_messages_api_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *GateInput) GetArgument() string {
@@ -8945,7 +9134,7 @@ type ResultRequest struct {
 
 func (x *ResultRequest) Reset() {
 	*x = ResultRequest{}
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8957,7 +9146,7 @@ func (x *ResultRequest) String() string {
 func (*ResultRequest) ProtoMessage() {}
 
 func (x *ResultRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[105]
+	mi := &file_messages_api_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8970,7 +9159,7 @@ func (x *ResultRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRequest.ProtoReflect.Descriptor instead.
 func (*ResultRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{105}
+	return file_messages_api_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ResultRequest) GetId() string {
@@ -9006,7 +9195,7 @@ type ResultsRequest struct {
 
 func (x *ResultsRequest) Reset() {
 	*x = ResultsRequest{}
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9018,7 +9207,7 @@ func (x *ResultsRequest) String() string {
 func (*ResultsRequest) ProtoMessage() {}
 
 func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[106]
+	mi := &file_messages_api_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9031,7 +9220,7 @@ func (x *ResultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsRequest.ProtoReflect.Descriptor instead.
 func (*ResultsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{106}
+	return file_messages_api_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ResultsRequest) GetFirst() string {
@@ -9079,7 +9268,7 @@ type ResultsResponse struct {
 
 func (x *ResultsResponse) Reset() {
 	*x = ResultsResponse{}
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9091,7 +9280,7 @@ func (x *ResultsResponse) String() string {
 func (*ResultsResponse) ProtoMessage() {}
 
 func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[107]
+	mi := &file_messages_api_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9104,7 +9293,7 @@ func (x *ResultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultsResponse.ProtoReflect.Descriptor instead.
 func (*ResultsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{107}
+	return file_messages_api_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ResultsResponse) GetCalls() []*CallInfo {
@@ -9135,7 +9324,7 @@ type GetCallRequest struct {
 
 func (x *GetCallRequest) Reset() {
 	*x = GetCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9147,7 +9336,7 @@ func (x *GetCallRequest) String() string {
 func (*GetCallRequest) ProtoMessage() {}
 
 func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[108]
+	mi := &file_messages_api_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9160,7 +9349,7 @@ func (x *GetCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCallRequest.ProtoReflect.Descriptor instead.
 func (*GetCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{108}
+	return file_messages_api_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *GetCallRequest) GetId() string {
@@ -9212,7 +9401,7 @@ type CancelCallRequest struct {
 
 func (x *CancelCallRequest) Reset() {
 	*x = CancelCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9224,7 +9413,7 @@ func (x *CancelCallRequest) String() string {
 func (*CancelCallRequest) ProtoMessage() {}
 
 func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[109]
+	mi := &file_messages_api_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9237,7 +9426,7 @@ func (x *CancelCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{109}
+	return file_messages_api_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *CancelCallRequest) GetId() string {
@@ -9280,7 +9469,7 @@ type CancelCallsRequest struct {
 
 func (x *CancelCallsRequest) Reset() {
 	*x = CancelCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9292,7 +9481,7 @@ func (x *CancelCallsRequest) String() string {
 func (*CancelCallsRequest) ProtoMessage() {}
 
 func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[110]
+	mi := &file_messages_api_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9305,7 +9494,7 @@ func (x *CancelCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsRequest.ProtoReflect.Descriptor instead.
 func (*CancelCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{110}
+	return file_messages_api_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *CancelCallsRequest) GetIds() []string {
@@ -9353,7 +9542,7 @@ type CancelCallsResponse struct {
 
 func (x *CancelCallsResponse) Reset() {
 	*x = CancelCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9365,7 +9554,7 @@ func (x *CancelCallsResponse) String() string {
 func (*CancelCallsResponse) ProtoMessage() {}
 
 func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[111]
+	mi := &file_messages_api_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9378,7 +9567,7 @@ func (x *CancelCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCallsResponse.ProtoReflect.Descriptor instead.
 func (*CancelCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{111}
+	return file_messages_api_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *CancelCallsResponse) GetCalls() []*CancelledCall {
@@ -9402,7 +9591,7 @@ type CancelledCall struct {
 
 func (x *CancelledCall) Reset() {
 	*x = CancelledCall{}
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9414,7 +9603,7 @@ func (x *CancelledCall) String() string {
 func (*CancelledCall) ProtoMessage() {}
 
 func (x *CancelledCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[112]
+	mi := &file_messages_api_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9427,7 +9616,7 @@ func (x *CancelledCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelledCall.ProtoReflect.Descriptor instead.
 func (*CancelledCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{112}
+	return file_messages_api_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *CancelledCall) GetId() string {
@@ -9465,7 +9654,7 @@ type RetryCallsRequest struct {
 
 func (x *RetryCallsRequest) Reset() {
 	*x = RetryCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9477,7 +9666,7 @@ func (x *RetryCallsRequest) String() string {
 func (*RetryCallsRequest) ProtoMessage() {}
 
 func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[113]
+	mi := &file_messages_api_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9490,7 +9679,7 @@ func (x *RetryCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsRequest.ProtoReflect.Descriptor instead.
 func (*RetryCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{113}
+	return file_messages_api_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *RetryCallsRequest) GetIds() []string {
@@ -9531,7 +9720,7 @@ type ResolveCallRequest struct {
 
 func (x *ResolveCallRequest) Reset() {
 	*x = ResolveCallRequest{}
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9543,7 +9732,7 @@ func (x *ResolveCallRequest) String() string {
 func (*ResolveCallRequest) ProtoMessage() {}
 
 func (x *ResolveCallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[114]
+	mi := &file_messages_api_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9556,7 +9745,7 @@ func (x *ResolveCallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveCallRequest.ProtoReflect.Descriptor instead.
 func (*ResolveCallRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{114}
+	return file_messages_api_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ResolveCallRequest) GetId() string {
@@ -9617,7 +9806,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9629,7 +9818,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[115]
+	mi := &file_messages_api_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9642,7 +9831,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{115}
+	return file_messages_api_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *EraseRequest) GetIds() []string {
@@ -9706,7 +9895,7 @@ type ListErasuresRequest struct {
 
 func (x *ListErasuresRequest) Reset() {
 	*x = ListErasuresRequest{}
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9718,7 +9907,7 @@ func (x *ListErasuresRequest) String() string {
 func (*ListErasuresRequest) ProtoMessage() {}
 
 func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[116]
+	mi := &file_messages_api_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9731,7 +9920,7 @@ func (x *ListErasuresRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresRequest.ProtoReflect.Descriptor instead.
 func (*ListErasuresRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{116}
+	return file_messages_api_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ListErasuresRequest) GetRows() int32 {
@@ -9759,7 +9948,7 @@ type ListErasuresResponse struct {
 
 func (x *ListErasuresResponse) Reset() {
 	*x = ListErasuresResponse{}
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9771,7 +9960,7 @@ func (x *ListErasuresResponse) String() string {
 func (*ListErasuresResponse) ProtoMessage() {}
 
 func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[117]
+	mi := &file_messages_api_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9784,7 +9973,7 @@ func (x *ListErasuresResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListErasuresResponse.ProtoReflect.Descriptor instead.
 func (*ListErasuresResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{117}
+	return file_messages_api_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ListErasuresResponse) GetErasures() []*Erasure {
@@ -9844,7 +10033,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9856,7 +10045,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[118]
+	mi := &file_messages_api_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9869,7 +10058,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{118}
+	return file_messages_api_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Erasure) GetId() uint64 {
@@ -10001,7 +10190,7 @@ type RetryCallsResponse struct {
 
 func (x *RetryCallsResponse) Reset() {
 	*x = RetryCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10013,7 +10202,7 @@ func (x *RetryCallsResponse) String() string {
 func (*RetryCallsResponse) ProtoMessage() {}
 
 func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[119]
+	mi := &file_messages_api_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10026,7 +10215,7 @@ func (x *RetryCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCallsResponse.ProtoReflect.Descriptor instead.
 func (*RetryCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{119}
+	return file_messages_api_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *RetryCallsResponse) GetCalls() []*RetriedCall {
@@ -10050,7 +10239,7 @@ type RetriedCall struct {
 
 func (x *RetriedCall) Reset() {
 	*x = RetriedCall{}
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10062,7 +10251,7 @@ func (x *RetriedCall) String() string {
 func (*RetriedCall) ProtoMessage() {}
 
 func (x *RetriedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[120]
+	mi := &file_messages_api_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10075,7 +10264,7 @@ func (x *RetriedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedCall.ProtoReflect.Descriptor instead.
 func (*RetriedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{120}
+	return file_messages_api_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *RetriedCall) GetId() string {
@@ -10265,7 +10454,7 @@ type CallInfo struct {
 
 func (x *CallInfo) Reset() {
 	*x = CallInfo{}
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10277,7 +10466,7 @@ func (x *CallInfo) String() string {
 func (*CallInfo) ProtoMessage() {}
 
 func (x *CallInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[121]
+	mi := &file_messages_api_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10290,7 +10479,7 @@ func (x *CallInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallInfo.ProtoReflect.Descriptor instead.
 func (*CallInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{121}
+	return file_messages_api_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *CallInfo) GetId() string {
@@ -10816,7 +11005,7 @@ type ListDeadRequest struct {
 
 func (x *ListDeadRequest) Reset() {
 	*x = ListDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10828,7 +11017,7 @@ func (x *ListDeadRequest) String() string {
 func (*ListDeadRequest) ProtoMessage() {}
 
 func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[122]
+	mi := &file_messages_api_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10841,7 +11030,7 @@ func (x *ListDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadRequest.ProtoReflect.Descriptor instead.
 func (*ListDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{122}
+	return file_messages_api_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ListDeadRequest) GetSocket() string {
@@ -10890,7 +11079,7 @@ type ListDeadResponse struct {
 
 func (x *ListDeadResponse) Reset() {
 	*x = ListDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10902,7 +11091,7 @@ func (x *ListDeadResponse) String() string {
 func (*ListDeadResponse) ProtoMessage() {}
 
 func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[123]
+	mi := &file_messages_api_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10915,7 +11104,7 @@ func (x *ListDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListDeadResponse.ProtoReflect.Descriptor instead.
 func (*ListDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{123}
+	return file_messages_api_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ListDeadResponse) GetLetters() []*DeadInfo {
@@ -10953,7 +11142,7 @@ type DeadInfo struct {
 
 func (x *DeadInfo) Reset() {
 	*x = DeadInfo{}
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10965,7 +11154,7 @@ func (x *DeadInfo) String() string {
 func (*DeadInfo) ProtoMessage() {}
 
 func (x *DeadInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[124]
+	mi := &file_messages_api_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10978,7 +11167,7 @@ func (x *DeadInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadInfo.ProtoReflect.Descriptor instead.
 func (*DeadInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{124}
+	return file_messages_api_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *DeadInfo) GetCall() *CallInfo {
@@ -11025,7 +11214,7 @@ type GetDeadRequest struct {
 
 func (x *GetDeadRequest) Reset() {
 	*x = GetDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11037,7 +11226,7 @@ func (x *GetDeadRequest) String() string {
 func (*GetDeadRequest) ProtoMessage() {}
 
 func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[125]
+	mi := &file_messages_api_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11050,7 +11239,7 @@ func (x *GetDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDeadRequest.ProtoReflect.Descriptor instead.
 func (*GetDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{125}
+	return file_messages_api_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *GetDeadRequest) GetId() string {
@@ -11071,7 +11260,7 @@ type EditDeadRequest struct {
 
 func (x *EditDeadRequest) Reset() {
 	*x = EditDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11083,7 +11272,7 @@ func (x *EditDeadRequest) String() string {
 func (*EditDeadRequest) ProtoMessage() {}
 
 func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[126]
+	mi := &file_messages_api_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11096,7 +11285,7 @@ func (x *EditDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EditDeadRequest.ProtoReflect.Descriptor instead.
 func (*EditDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{126}
+	return file_messages_api_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *EditDeadRequest) GetId() string {
@@ -11129,7 +11318,7 @@ type PatchDeadRequest struct {
 
 func (x *PatchDeadRequest) Reset() {
 	*x = PatchDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11141,7 +11330,7 @@ func (x *PatchDeadRequest) String() string {
 func (*PatchDeadRequest) ProtoMessage() {}
 
 func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[127]
+	mi := &file_messages_api_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11154,7 +11343,7 @@ func (x *PatchDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadRequest.ProtoReflect.Descriptor instead.
 func (*PatchDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{127}
+	return file_messages_api_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *PatchDeadRequest) GetIds() []string {
@@ -11195,7 +11384,7 @@ type PatchDeadResponse struct {
 
 func (x *PatchDeadResponse) Reset() {
 	*x = PatchDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11207,7 +11396,7 @@ func (x *PatchDeadResponse) String() string {
 func (*PatchDeadResponse) ProtoMessage() {}
 
 func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[128]
+	mi := &file_messages_api_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11220,7 +11409,7 @@ func (x *PatchDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchDeadResponse.ProtoReflect.Descriptor instead.
 func (*PatchDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{128}
+	return file_messages_api_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *PatchDeadResponse) GetPatched() []*PatchedDead {
@@ -11242,7 +11431,7 @@ type PatchedDead struct {
 
 func (x *PatchedDead) Reset() {
 	*x = PatchedDead{}
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11254,7 +11443,7 @@ func (x *PatchedDead) String() string {
 func (*PatchedDead) ProtoMessage() {}
 
 func (x *PatchedDead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[129]
+	mi := &file_messages_api_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11267,7 +11456,7 @@ func (x *PatchedDead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PatchedDead.ProtoReflect.Descriptor instead.
 func (*PatchedDead) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{129}
+	return file_messages_api_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *PatchedDead) GetId() string {
@@ -11298,7 +11487,7 @@ type RedriveDeadRequest struct {
 
 func (x *RedriveDeadRequest) Reset() {
 	*x = RedriveDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11310,7 +11499,7 @@ func (x *RedriveDeadRequest) String() string {
 func (*RedriveDeadRequest) ProtoMessage() {}
 
 func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[130]
+	mi := &file_messages_api_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11323,7 +11512,7 @@ func (x *RedriveDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadRequest.ProtoReflect.Descriptor instead.
 func (*RedriveDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{130}
+	return file_messages_api_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *RedriveDeadRequest) GetIds() []string {
@@ -11357,7 +11546,7 @@ type RedriveDeadResponse struct {
 
 func (x *RedriveDeadResponse) Reset() {
 	*x = RedriveDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11369,7 +11558,7 @@ func (x *RedriveDeadResponse) String() string {
 func (*RedriveDeadResponse) ProtoMessage() {}
 
 func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[131]
+	mi := &file_messages_api_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11382,7 +11571,7 @@ func (x *RedriveDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveDeadResponse.ProtoReflect.Descriptor instead.
 func (*RedriveDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{131}
+	return file_messages_api_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *RedriveDeadResponse) GetRedriven() []*Redriven {
@@ -11409,7 +11598,7 @@ type Redriven struct {
 
 func (x *Redriven) Reset() {
 	*x = Redriven{}
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11421,7 +11610,7 @@ func (x *Redriven) String() string {
 func (*Redriven) ProtoMessage() {}
 
 func (x *Redriven) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[132]
+	mi := &file_messages_api_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11434,7 +11623,7 @@ func (x *Redriven) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Redriven.ProtoReflect.Descriptor instead.
 func (*Redriven) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{132}
+	return file_messages_api_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Redriven) GetId() string {
@@ -11475,7 +11664,7 @@ type DropDeadRequest struct {
 
 func (x *DropDeadRequest) Reset() {
 	*x = DropDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11487,7 +11676,7 @@ func (x *DropDeadRequest) String() string {
 func (*DropDeadRequest) ProtoMessage() {}
 
 func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[133]
+	mi := &file_messages_api_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11500,7 +11689,7 @@ func (x *DropDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadRequest.ProtoReflect.Descriptor instead.
 func (*DropDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{133}
+	return file_messages_api_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *DropDeadRequest) GetIds() []string {
@@ -11520,7 +11709,7 @@ type DropDeadResponse struct {
 
 func (x *DropDeadResponse) Reset() {
 	*x = DropDeadResponse{}
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11532,7 +11721,7 @@ func (x *DropDeadResponse) String() string {
 func (*DropDeadResponse) ProtoMessage() {}
 
 func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[134]
+	mi := &file_messages_api_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11545,7 +11734,7 @@ func (x *DropDeadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropDeadResponse.ProtoReflect.Descriptor instead.
 func (*DropDeadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{134}
+	return file_messages_api_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *DropDeadResponse) GetDropped() []string {
@@ -11624,7 +11813,7 @@ type ListCallsRequest struct {
 
 func (x *ListCallsRequest) Reset() {
 	*x = ListCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11636,7 +11825,7 @@ func (x *ListCallsRequest) String() string {
 func (*ListCallsRequest) ProtoMessage() {}
 
 func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[135]
+	mi := &file_messages_api_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11649,7 +11838,7 @@ func (x *ListCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsRequest.ProtoReflect.Descriptor instead.
 func (*ListCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{135}
+	return file_messages_api_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ListCallsRequest) GetSocket() string {
@@ -11855,7 +12044,7 @@ type Sight struct {
 
 func (x *Sight) Reset() {
 	*x = Sight{}
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11867,7 +12056,7 @@ func (x *Sight) String() string {
 func (*Sight) ProtoMessage() {}
 
 func (x *Sight) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[136]
+	mi := &file_messages_api_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11880,7 +12069,7 @@ func (x *Sight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sight.ProtoReflect.Descriptor instead.
 func (*Sight) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{136}
+	return file_messages_api_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Sight) GetOwner() string {
@@ -11939,7 +12128,7 @@ type ListCallsResponse struct {
 
 func (x *ListCallsResponse) Reset() {
 	*x = ListCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11951,7 +12140,7 @@ func (x *ListCallsResponse) String() string {
 func (*ListCallsResponse) ProtoMessage() {}
 
 func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[137]
+	mi := &file_messages_api_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11964,7 +12153,7 @@ func (x *ListCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCallsResponse.ProtoReflect.Descriptor instead.
 func (*ListCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{137}
+	return file_messages_api_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ListCallsResponse) GetCalls() []*CallInfo {
@@ -12055,7 +12244,7 @@ type FindCallsRequest struct {
 
 func (x *FindCallsRequest) Reset() {
 	*x = FindCallsRequest{}
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12067,7 +12256,7 @@ func (x *FindCallsRequest) String() string {
 func (*FindCallsRequest) ProtoMessage() {}
 
 func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[138]
+	mi := &file_messages_api_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12080,7 +12269,7 @@ func (x *FindCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsRequest.ProtoReflect.Descriptor instead.
 func (*FindCallsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{138}
+	return file_messages_api_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *FindCallsRequest) GetText() string {
@@ -12220,7 +12409,7 @@ type OutboxRow struct {
 
 func (x *OutboxRow) Reset() {
 	*x = OutboxRow{}
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12232,7 +12421,7 @@ func (x *OutboxRow) String() string {
 func (*OutboxRow) ProtoMessage() {}
 
 func (x *OutboxRow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[139]
+	mi := &file_messages_api_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12245,7 +12434,7 @@ func (x *OutboxRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxRow.ProtoReflect.Descriptor instead.
 func (*OutboxRow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{139}
+	return file_messages_api_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *OutboxRow) GetSocket() string {
@@ -12297,7 +12486,7 @@ type FindCallsResponse struct {
 
 func (x *FindCallsResponse) Reset() {
 	*x = FindCallsResponse{}
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12309,7 +12498,7 @@ func (x *FindCallsResponse) String() string {
 func (*FindCallsResponse) ProtoMessage() {}
 
 func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[140]
+	mi := &file_messages_api_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12322,7 +12511,7 @@ func (x *FindCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindCallsResponse.ProtoReflect.Descriptor instead.
 func (*FindCallsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{140}
+	return file_messages_api_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *FindCallsResponse) GetCalls() []*CallInfo {
@@ -12373,7 +12562,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12385,7 +12574,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[141]
+	mi := &file_messages_api_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12398,7 +12587,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{141}
+	return file_messages_api_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *ResolveRequest) GetId() string {
@@ -12420,7 +12609,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12432,7 +12621,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[142]
+	mi := &file_messages_api_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12445,7 +12634,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{142}
+	return file_messages_api_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ResolveResponse) GetCalls() []*CallInfo {
@@ -12471,7 +12660,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12483,7 +12672,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[143]
+	mi := &file_messages_api_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12496,7 +12685,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{143}
+	return file_messages_api_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *CreateRequest) GetObject() *Object {
@@ -12546,7 +12735,7 @@ type UpdateRequest struct {
 
 func (x *UpdateRequest) Reset() {
 	*x = UpdateRequest{}
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12558,7 +12747,7 @@ func (x *UpdateRequest) String() string {
 func (*UpdateRequest) ProtoMessage() {}
 
 func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[144]
+	mi := &file_messages_api_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12571,7 +12760,7 @@ func (x *UpdateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateRequest.ProtoReflect.Descriptor instead.
 func (*UpdateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{144}
+	return file_messages_api_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *UpdateRequest) GetKind() Kind {
@@ -12681,7 +12870,7 @@ type DeleteRequest struct {
 
 func (x *DeleteRequest) Reset() {
 	*x = DeleteRequest{}
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12693,7 +12882,7 @@ func (x *DeleteRequest) String() string {
 func (*DeleteRequest) ProtoMessage() {}
 
 func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[145]
+	mi := &file_messages_api_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12706,7 +12895,7 @@ func (x *DeleteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{145}
+	return file_messages_api_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *DeleteRequest) GetKind() Kind {
@@ -12755,7 +12944,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12767,7 +12956,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[146]
+	mi := &file_messages_api_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12780,7 +12969,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{146}
+	return file_messages_api_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *GetRequest) GetKind() Kind {
@@ -12866,7 +13055,7 @@ type ObjectResponse struct {
 
 func (x *ObjectResponse) Reset() {
 	*x = ObjectResponse{}
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12878,7 +13067,7 @@ func (x *ObjectResponse) String() string {
 func (*ObjectResponse) ProtoMessage() {}
 
 func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[147]
+	mi := &file_messages_api_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12891,7 +13080,7 @@ func (x *ObjectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectResponse.ProtoReflect.Descriptor instead.
 func (*ObjectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{147}
+	return file_messages_api_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *ObjectResponse) GetObject() *Object {
@@ -13041,7 +13230,7 @@ type VersionStatus struct {
 
 func (x *VersionStatus) Reset() {
 	*x = VersionStatus{}
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13053,7 +13242,7 @@ func (x *VersionStatus) String() string {
 func (*VersionStatus) ProtoMessage() {}
 
 func (x *VersionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[148]
+	mi := &file_messages_api_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13066,7 +13255,7 @@ func (x *VersionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VersionStatus.ProtoReflect.Descriptor instead.
 func (*VersionStatus) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{148}
+	return file_messages_api_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *VersionStatus) GetVersion() string {
@@ -13152,7 +13341,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13164,7 +13353,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[149]
+	mi := &file_messages_api_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13177,7 +13366,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{149}
+	return file_messages_api_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ListRequest) GetKind() Kind {
@@ -13239,7 +13428,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13251,7 +13440,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[150]
+	mi := &file_messages_api_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13264,7 +13453,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{150}
+	return file_messages_api_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ListResponse) GetObjects() []*Object {
@@ -13317,7 +13506,7 @@ type CodeChange struct {
 
 func (x *CodeChange) Reset() {
 	*x = CodeChange{}
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13329,7 +13518,7 @@ func (x *CodeChange) String() string {
 func (*CodeChange) ProtoMessage() {}
 
 func (x *CodeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[151]
+	mi := &file_messages_api_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13342,7 +13531,7 @@ func (x *CodeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeChange.ProtoReflect.Descriptor instead.
 func (*CodeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{151}
+	return file_messages_api_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *CodeChange) GetProcessor() string {
@@ -13403,7 +13592,7 @@ type ControlRequest struct {
 
 func (x *ControlRequest) Reset() {
 	*x = ControlRequest{}
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13415,7 +13604,7 @@ func (x *ControlRequest) String() string {
 func (*ControlRequest) ProtoMessage() {}
 
 func (x *ControlRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[152]
+	mi := &file_messages_api_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13428,7 +13617,7 @@ func (x *ControlRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRequest.ProtoReflect.Descriptor instead.
 func (*ControlRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{152}
+	return file_messages_api_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *ControlRequest) GetProcessor() string {
@@ -13511,7 +13700,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13523,7 +13712,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[153]
+	mi := &file_messages_api_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13536,7 +13725,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{153}
+	return file_messages_api_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *InspectRequest) GetProcessor() *Processor {
@@ -13577,7 +13766,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13589,7 +13778,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[154]
+	mi := &file_messages_api_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13602,7 +13791,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{154}
+	return file_messages_api_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *InspectResponse) GetCommit() string {
@@ -13662,7 +13851,7 @@ type Project struct {
 
 func (x *Project) Reset() {
 	*x = Project{}
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13674,7 +13863,7 @@ func (x *Project) String() string {
 func (*Project) ProtoMessage() {}
 
 func (x *Project) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[155]
+	mi := &file_messages_api_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13687,7 +13876,7 @@ func (x *Project) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Project.ProtoReflect.Descriptor instead.
 func (*Project) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{155}
+	return file_messages_api_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Project) GetFile() string {
@@ -13752,7 +13941,7 @@ type ListSchedulesRequest struct {
 
 func (x *ListSchedulesRequest) Reset() {
 	*x = ListSchedulesRequest{}
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13764,7 +13953,7 @@ func (x *ListSchedulesRequest) String() string {
 func (*ListSchedulesRequest) ProtoMessage() {}
 
 func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[156]
+	mi := &file_messages_api_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13777,7 +13966,7 @@ func (x *ListSchedulesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesRequest.ProtoReflect.Descriptor instead.
 func (*ListSchedulesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{156}
+	return file_messages_api_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ListSchedulesRequest) GetSocket() string {
@@ -13835,7 +14024,7 @@ type ListSchedulesResponse struct {
 
 func (x *ListSchedulesResponse) Reset() {
 	*x = ListSchedulesResponse{}
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13847,7 +14036,7 @@ func (x *ListSchedulesResponse) String() string {
 func (*ListSchedulesResponse) ProtoMessage() {}
 
 func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[157]
+	mi := &file_messages_api_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13860,7 +14049,7 @@ func (x *ListSchedulesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSchedulesResponse.ProtoReflect.Descriptor instead.
 func (*ListSchedulesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{157}
+	return file_messages_api_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ListSchedulesResponse) GetSchedules() []*ScheduleInfo {
@@ -13908,7 +14097,7 @@ type SetScheduleRequest struct {
 
 func (x *SetScheduleRequest) Reset() {
 	*x = SetScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13920,7 +14109,7 @@ func (x *SetScheduleRequest) String() string {
 func (*SetScheduleRequest) ProtoMessage() {}
 
 func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[158]
+	mi := &file_messages_api_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13933,7 +14122,7 @@ func (x *SetScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetScheduleRequest.ProtoReflect.Descriptor instead.
 func (*SetScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{158}
+	return file_messages_api_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetScheduleRequest) GetSocket() string {
@@ -14027,7 +14216,7 @@ type PauseScheduleRequest struct {
 
 func (x *PauseScheduleRequest) Reset() {
 	*x = PauseScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14039,7 +14228,7 @@ func (x *PauseScheduleRequest) String() string {
 func (*PauseScheduleRequest) ProtoMessage() {}
 
 func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[159]
+	mi := &file_messages_api_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14052,7 +14241,7 @@ func (x *PauseScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PauseScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{159}
+	return file_messages_api_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *PauseScheduleRequest) GetSocket() string {
@@ -14088,7 +14277,7 @@ type DeleteScheduleRequest struct {
 
 func (x *DeleteScheduleRequest) Reset() {
 	*x = DeleteScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14100,7 +14289,7 @@ func (x *DeleteScheduleRequest) String() string {
 func (*DeleteScheduleRequest) ProtoMessage() {}
 
 func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[160]
+	mi := &file_messages_api_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14113,7 +14302,7 @@ func (x *DeleteScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteScheduleRequest.ProtoReflect.Descriptor instead.
 func (*DeleteScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{160}
+	return file_messages_api_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *DeleteScheduleRequest) GetSocket() string {
@@ -14152,7 +14341,7 @@ type BackfillScheduleRequest struct {
 
 func (x *BackfillScheduleRequest) Reset() {
 	*x = BackfillScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14164,7 +14353,7 @@ func (x *BackfillScheduleRequest) String() string {
 func (*BackfillScheduleRequest) ProtoMessage() {}
 
 func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[161]
+	mi := &file_messages_api_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14177,7 +14366,7 @@ func (x *BackfillScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleRequest.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{161}
+	return file_messages_api_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *BackfillScheduleRequest) GetSocket() string {
@@ -14234,7 +14423,7 @@ type BackfillScheduleResponse struct {
 
 func (x *BackfillScheduleResponse) Reset() {
 	*x = BackfillScheduleResponse{}
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14246,7 +14435,7 @@ func (x *BackfillScheduleResponse) String() string {
 func (*BackfillScheduleResponse) ProtoMessage() {}
 
 func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[162]
+	mi := &file_messages_api_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14259,7 +14448,7 @@ func (x *BackfillScheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillScheduleResponse.ProtoReflect.Descriptor instead.
 func (*BackfillScheduleResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{162}
+	return file_messages_api_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *BackfillScheduleResponse) GetTicks() int32 {
@@ -14330,7 +14519,7 @@ type ScheduleInfo struct {
 
 func (x *ScheduleInfo) Reset() {
 	*x = ScheduleInfo{}
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14342,7 +14531,7 @@ func (x *ScheduleInfo) String() string {
 func (*ScheduleInfo) ProtoMessage() {}
 
 func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[163]
+	mi := &file_messages_api_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14355,7 +14544,7 @@ func (x *ScheduleInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleInfo.ProtoReflect.Descriptor instead.
 func (*ScheduleInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{163}
+	return file_messages_api_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *ScheduleInfo) GetSocket() string {
@@ -14551,7 +14740,7 @@ type TopologyRequest struct {
 
 func (x *TopologyRequest) Reset() {
 	*x = TopologyRequest{}
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14563,7 +14752,7 @@ func (x *TopologyRequest) String() string {
 func (*TopologyRequest) ProtoMessage() {}
 
 func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[164]
+	mi := &file_messages_api_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14576,7 +14765,7 @@ func (x *TopologyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyRequest.ProtoReflect.Descriptor instead.
 func (*TopologyRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{164}
+	return file_messages_api_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *TopologyRequest) GetAround() string {
@@ -14684,7 +14873,7 @@ type TopologyResponse struct {
 
 func (x *TopologyResponse) Reset() {
 	*x = TopologyResponse{}
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14696,7 +14885,7 @@ func (x *TopologyResponse) String() string {
 func (*TopologyResponse) ProtoMessage() {}
 
 func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[165]
+	mi := &file_messages_api_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14709,7 +14898,7 @@ func (x *TopologyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopologyResponse.ProtoReflect.Descriptor instead.
 func (*TopologyResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{165}
+	return file_messages_api_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *TopologyResponse) GetSockets() []*FlowSocket {
@@ -14779,7 +14968,7 @@ type FlowSocket struct {
 
 func (x *FlowSocket) Reset() {
 	*x = FlowSocket{}
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14791,7 +14980,7 @@ func (x *FlowSocket) String() string {
 func (*FlowSocket) ProtoMessage() {}
 
 func (x *FlowSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[166]
+	mi := &file_messages_api_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14804,7 +14993,7 @@ func (x *FlowSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowSocket.ProtoReflect.Descriptor instead.
 func (*FlowSocket) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{166}
+	return file_messages_api_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *FlowSocket) GetId() string {
@@ -14961,7 +15150,7 @@ type SocketFigures struct {
 
 func (x *SocketFigures) Reset() {
 	*x = SocketFigures{}
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14973,7 +15162,7 @@ func (x *SocketFigures) String() string {
 func (*SocketFigures) ProtoMessage() {}
 
 func (x *SocketFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[167]
+	mi := &file_messages_api_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14986,7 +15175,7 @@ func (x *SocketFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketFigures.ProtoReflect.Descriptor instead.
 func (*SocketFigures) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{167}
+	return file_messages_api_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *SocketFigures) GetQueued() int64 {
@@ -15057,7 +15246,7 @@ type FlowPlug struct {
 
 func (x *FlowPlug) Reset() {
 	*x = FlowPlug{}
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15069,7 +15258,7 @@ func (x *FlowPlug) String() string {
 func (*FlowPlug) ProtoMessage() {}
 
 func (x *FlowPlug) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[168]
+	mi := &file_messages_api_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15082,7 +15271,7 @@ func (x *FlowPlug) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlowPlug.ProtoReflect.Descriptor instead.
 func (*FlowPlug) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{168}
+	return file_messages_api_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *FlowPlug) GetName() string {
@@ -15128,7 +15317,7 @@ type GetNetworkRequest struct {
 
 func (x *GetNetworkRequest) Reset() {
 	*x = GetNetworkRequest{}
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15140,7 +15329,7 @@ func (x *GetNetworkRequest) String() string {
 func (*GetNetworkRequest) ProtoMessage() {}
 
 func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[169]
+	mi := &file_messages_api_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15153,7 +15342,7 @@ func (x *GetNetworkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNetworkRequest.ProtoReflect.Descriptor instead.
 func (*GetNetworkRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{169}
+	return file_messages_api_proto_rawDescGZIP(), []int{171}
 }
 
 type NetworkInfo struct {
@@ -15216,7 +15405,7 @@ type NetworkInfo struct {
 
 func (x *NetworkInfo) Reset() {
 	*x = NetworkInfo{}
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15228,7 +15417,7 @@ func (x *NetworkInfo) String() string {
 func (*NetworkInfo) ProtoMessage() {}
 
 func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[170]
+	mi := &file_messages_api_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15241,7 +15430,7 @@ func (x *NetworkInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkInfo.ProtoReflect.Descriptor instead.
 func (*NetworkInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{170}
+	return file_messages_api_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *NetworkInfo) GetNetworkId() string {
@@ -15450,7 +15639,7 @@ type LocalProgram struct {
 
 func (x *LocalProgram) Reset() {
 	*x = LocalProgram{}
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15462,7 +15651,7 @@ func (x *LocalProgram) String() string {
 func (*LocalProgram) ProtoMessage() {}
 
 func (x *LocalProgram) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[171]
+	mi := &file_messages_api_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15475,7 +15664,7 @@ func (x *LocalProgram) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalProgram.ProtoReflect.Descriptor instead.
 func (*LocalProgram) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{171}
+	return file_messages_api_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *LocalProgram) GetNode() string {
@@ -15521,7 +15710,7 @@ type ServerProblem struct {
 
 func (x *ServerProblem) Reset() {
 	*x = ServerProblem{}
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15533,7 +15722,7 @@ func (x *ServerProblem) String() string {
 func (*ServerProblem) ProtoMessage() {}
 
 func (x *ServerProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[172]
+	mi := &file_messages_api_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15546,7 +15735,7 @@ func (x *ServerProblem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerProblem.ProtoReflect.Descriptor instead.
 func (*ServerProblem) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{172}
+	return file_messages_api_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ServerProblem) GetNode() string {
@@ -15590,7 +15779,7 @@ type ForeignServer struct {
 
 func (x *ForeignServer) Reset() {
 	*x = ForeignServer{}
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15602,7 +15791,7 @@ func (x *ForeignServer) String() string {
 func (*ForeignServer) ProtoMessage() {}
 
 func (x *ForeignServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[173]
+	mi := &file_messages_api_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15615,7 +15804,7 @@ func (x *ForeignServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForeignServer.ProtoReflect.Descriptor instead.
 func (*ForeignServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{173}
+	return file_messages_api_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *ForeignServer) GetFoundBy() string {
@@ -15664,7 +15853,7 @@ type DamagedServer struct {
 
 func (x *DamagedServer) Reset() {
 	*x = DamagedServer{}
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15676,7 +15865,7 @@ func (x *DamagedServer) String() string {
 func (*DamagedServer) ProtoMessage() {}
 
 func (x *DamagedServer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[174]
+	mi := &file_messages_api_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15689,7 +15878,7 @@ func (x *DamagedServer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedServer.ProtoReflect.Descriptor instead.
 func (*DamagedServer) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{174}
+	return file_messages_api_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *DamagedServer) GetName() string {
@@ -15767,7 +15956,7 @@ type GroupInfo struct {
 
 func (x *GroupInfo) Reset() {
 	*x = GroupInfo{}
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15779,7 +15968,7 @@ func (x *GroupInfo) String() string {
 func (*GroupInfo) ProtoMessage() {}
 
 func (x *GroupInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[175]
+	mi := &file_messages_api_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15792,7 +15981,7 @@ func (x *GroupInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupInfo.ProtoReflect.Descriptor instead.
 func (*GroupInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{175}
+	return file_messages_api_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *GroupInfo) GetGroup() uint32 {
@@ -15931,7 +16120,7 @@ type GroupLoad struct {
 
 func (x *GroupLoad) Reset() {
 	*x = GroupLoad{}
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15943,7 +16132,7 @@ func (x *GroupLoad) String() string {
 func (*GroupLoad) ProtoMessage() {}
 
 func (x *GroupLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[176]
+	mi := &file_messages_api_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15956,7 +16145,7 @@ func (x *GroupLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupLoad.ProtoReflect.Descriptor instead.
 func (*GroupLoad) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{176}
+	return file_messages_api_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *GroupLoad) GetApplyBusy() float64 {
@@ -15997,7 +16186,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16009,7 +16198,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[177]
+	mi := &file_messages_api_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16022,7 +16211,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{177}
+	return file_messages_api_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ExplainRequest) GetId() string {
@@ -16087,7 +16276,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16099,7 +16288,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[178]
+	mi := &file_messages_api_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16112,7 +16301,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{178}
+	return file_messages_api_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Explanation) GetId() string {
@@ -16279,7 +16468,7 @@ type ListenRequest struct {
 
 func (x *ListenRequest) Reset() {
 	*x = ListenRequest{}
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16291,7 +16480,7 @@ func (x *ListenRequest) String() string {
 func (*ListenRequest) ProtoMessage() {}
 
 func (x *ListenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[179]
+	mi := &file_messages_api_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16304,7 +16493,7 @@ func (x *ListenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListenRequest.ProtoReflect.Descriptor instead.
 func (*ListenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{179}
+	return file_messages_api_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ListenRequest) GetName() string {
@@ -16366,7 +16555,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16378,7 +16567,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[180]
+	mi := &file_messages_api_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16391,7 +16580,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{180}
+	return file_messages_api_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Notice) GetChannel() string {
@@ -16506,7 +16695,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16518,7 +16707,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[181]
+	mi := &file_messages_api_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16531,7 +16720,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{181}
+	return file_messages_api_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *LogsRequest) GetId() string {
@@ -16565,7 +16754,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16577,7 +16766,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[182]
+	mi := &file_messages_api_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16590,7 +16779,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{182}
+	return file_messages_api_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *LogsResponse) GetCall() *CallInfo {
@@ -16619,7 +16808,7 @@ type AttemptLog struct {
 
 func (x *AttemptLog) Reset() {
 	*x = AttemptLog{}
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16631,7 +16820,7 @@ func (x *AttemptLog) String() string {
 func (*AttemptLog) ProtoMessage() {}
 
 func (x *AttemptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[183]
+	mi := &file_messages_api_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16644,7 +16833,7 @@ func (x *AttemptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttemptLog.ProtoReflect.Descriptor instead.
 func (*AttemptLog) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{183}
+	return file_messages_api_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *AttemptLog) GetAttempt() uint32 {
@@ -16693,7 +16882,7 @@ type LogMark struct {
 
 func (x *LogMark) Reset() {
 	*x = LogMark{}
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16705,7 +16894,7 @@ func (x *LogMark) String() string {
 func (*LogMark) ProtoMessage() {}
 
 func (x *LogMark) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[184]
+	mi := &file_messages_api_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16718,7 +16907,7 @@ func (x *LogMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
 func (*LogMark) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{184}
+	return file_messages_api_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *LogMark) GetOffset() uint32 {
@@ -16786,7 +16975,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16798,7 +16987,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[185]
+	mi := &file_messages_api_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16811,7 +17000,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{185}
+	return file_messages_api_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *FollowRequest) GetId() string {
@@ -16861,7 +17050,7 @@ type LogPiece struct {
 
 func (x *LogPiece) Reset() {
 	*x = LogPiece{}
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16873,7 +17062,7 @@ func (x *LogPiece) String() string {
 func (*LogPiece) ProtoMessage() {}
 
 func (x *LogPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[186]
+	mi := &file_messages_api_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16886,7 +17075,7 @@ func (x *LogPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPiece.ProtoReflect.Descriptor instead.
 func (*LogPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{186}
+	return file_messages_api_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *LogPiece) GetAttempt() uint32 {
@@ -16946,7 +17135,7 @@ type LogPlace struct {
 
 func (x *LogPlace) Reset() {
 	*x = LogPlace{}
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16958,7 +17147,7 @@ func (x *LogPlace) String() string {
 func (*LogPlace) ProtoMessage() {}
 
 func (x *LogPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[187]
+	mi := &file_messages_api_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16971,7 +17160,7 @@ func (x *LogPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogPlace.ProtoReflect.Descriptor instead.
 func (*LogPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{187}
+	return file_messages_api_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *LogPlace) GetAttempt() uint32 {
@@ -17008,7 +17197,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17020,7 +17209,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[188]
+	mi := &file_messages_api_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17033,7 +17222,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{188}
+	return file_messages_api_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *BackupRequest) GetAfter() []*Position {
@@ -17060,7 +17249,7 @@ type BackupPiece struct {
 
 func (x *BackupPiece) Reset() {
 	*x = BackupPiece{}
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17072,7 +17261,7 @@ func (x *BackupPiece) String() string {
 func (*BackupPiece) ProtoMessage() {}
 
 func (x *BackupPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[189]
+	mi := &file_messages_api_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17085,7 +17274,7 @@ func (x *BackupPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupPiece.ProtoReflect.Descriptor instead.
 func (*BackupPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{189}
+	return file_messages_api_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *BackupPiece) GetData() []byte {
@@ -17123,7 +17312,7 @@ type ExportDataRequest struct {
 
 func (x *ExportDataRequest) Reset() {
 	*x = ExportDataRequest{}
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17135,7 +17324,7 @@ func (x *ExportDataRequest) String() string {
 func (*ExportDataRequest) ProtoMessage() {}
 
 func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[190]
+	mi := &file_messages_api_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17148,7 +17337,7 @@ func (x *ExportDataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportDataRequest.ProtoReflect.Descriptor instead.
 func (*ExportDataRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{190}
+	return file_messages_api_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ExportDataRequest) GetIds() []string {
@@ -17210,7 +17399,7 @@ type ExportPiece struct {
 
 func (x *ExportPiece) Reset() {
 	*x = ExportPiece{}
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17222,7 +17411,7 @@ func (x *ExportPiece) String() string {
 func (*ExportPiece) ProtoMessage() {}
 
 func (x *ExportPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[191]
+	mi := &file_messages_api_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17235,7 +17424,7 @@ func (x *ExportPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPiece.ProtoReflect.Descriptor instead.
 func (*ExportPiece) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{191}
+	return file_messages_api_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ExportPiece) GetActors() []byte {
@@ -17289,7 +17478,7 @@ type ExportedCall struct {
 
 func (x *ExportedCall) Reset() {
 	*x = ExportedCall{}
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17301,7 +17490,7 @@ func (x *ExportedCall) String() string {
 func (*ExportedCall) ProtoMessage() {}
 
 func (x *ExportedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[192]
+	mi := &file_messages_api_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17314,7 +17503,7 @@ func (x *ExportedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportedCall.ProtoReflect.Descriptor instead.
 func (*ExportedCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{192}
+	return file_messages_api_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *ExportedCall) GetCall() *CallInfo {
@@ -17369,7 +17558,7 @@ type ExportSummary struct {
 
 func (x *ExportSummary) Reset() {
 	*x = ExportSummary{}
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17381,7 +17570,7 @@ func (x *ExportSummary) String() string {
 func (*ExportSummary) ProtoMessage() {}
 
 func (x *ExportSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[193]
+	mi := &file_messages_api_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17394,7 +17583,7 @@ func (x *ExportSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSummary.ProtoReflect.Descriptor instead.
 func (*ExportSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{193}
+	return file_messages_api_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *ExportSummary) GetTime() int64 {
@@ -17486,7 +17675,7 @@ type ImportRequest struct {
 
 func (x *ImportRequest) Reset() {
 	*x = ImportRequest{}
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17498,7 +17687,7 @@ func (x *ImportRequest) String() string {
 func (*ImportRequest) ProtoMessage() {}
 
 func (x *ImportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[194]
+	mi := &file_messages_api_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17511,7 +17700,7 @@ func (x *ImportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportRequest.ProtoReflect.Descriptor instead.
 func (*ImportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{194}
+	return file_messages_api_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ImportRequest) GetClass() string {
@@ -17592,7 +17781,7 @@ type ImportedActor struct {
 
 func (x *ImportedActor) Reset() {
 	*x = ImportedActor{}
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17604,7 +17793,7 @@ func (x *ImportedActor) String() string {
 func (*ImportedActor) ProtoMessage() {}
 
 func (x *ImportedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[195]
+	mi := &file_messages_api_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17617,7 +17806,7 @@ func (x *ImportedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedActor.ProtoReflect.Descriptor instead.
 func (*ImportedActor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{195}
+	return file_messages_api_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ImportedActor) GetActorId() string {
@@ -17685,7 +17874,7 @@ type ImportResponse struct {
 
 func (x *ImportResponse) Reset() {
 	*x = ImportResponse{}
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17697,7 +17886,7 @@ func (x *ImportResponse) String() string {
 func (*ImportResponse) ProtoMessage() {}
 
 func (x *ImportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[196]
+	mi := &file_messages_api_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17710,7 +17899,7 @@ func (x *ImportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
 func (*ImportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{196}
+	return file_messages_api_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ImportResponse) GetResults() []*ImportResult {
@@ -17751,7 +17940,7 @@ type BackupKeptRequest struct {
 
 func (x *BackupKeptRequest) Reset() {
 	*x = BackupKeptRequest{}
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17763,7 +17952,7 @@ func (x *BackupKeptRequest) String() string {
 func (*BackupKeptRequest) ProtoMessage() {}
 
 func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[197]
+	mi := &file_messages_api_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17776,7 +17965,7 @@ func (x *BackupKeptRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupKeptRequest.ProtoReflect.Descriptor instead.
 func (*BackupKeptRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{197}
+	return file_messages_api_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *BackupKeptRequest) GetBegan() int64 {
@@ -17794,7 +17983,7 @@ type PauseRequest struct {
 
 func (x *PauseRequest) Reset() {
 	*x = PauseRequest{}
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17806,7 +17995,7 @@ func (x *PauseRequest) String() string {
 func (*PauseRequest) ProtoMessage() {}
 
 func (x *PauseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[198]
+	mi := &file_messages_api_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17819,7 +18008,7 @@ func (x *PauseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseRequest.ProtoReflect.Descriptor instead.
 func (*PauseRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{198}
+	return file_messages_api_proto_rawDescGZIP(), []int{200}
 }
 
 type ResumeRequest struct {
@@ -17830,7 +18019,7 @@ type ResumeRequest struct {
 
 func (x *ResumeRequest) Reset() {
 	*x = ResumeRequest{}
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17842,7 +18031,7 @@ func (x *ResumeRequest) String() string {
 func (*ResumeRequest) ProtoMessage() {}
 
 func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[199]
+	mi := &file_messages_api_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17855,7 +18044,7 @@ func (x *ResumeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeRequest.ProtoReflect.Descriptor instead.
 func (*ResumeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{199}
+	return file_messages_api_proto_rawDescGZIP(), []int{201}
 }
 
 type FinishUpgradeRequest struct {
@@ -17866,7 +18055,7 @@ type FinishUpgradeRequest struct {
 
 func (x *FinishUpgradeRequest) Reset() {
 	*x = FinishUpgradeRequest{}
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17878,7 +18067,7 @@ func (x *FinishUpgradeRequest) String() string {
 func (*FinishUpgradeRequest) ProtoMessage() {}
 
 func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[200]
+	mi := &file_messages_api_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17891,7 +18080,7 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{200}
+	return file_messages_api_proto_rawDescGZIP(), []int{202}
 }
 
 type LoginRequest struct {
@@ -17914,7 +18103,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17926,7 +18115,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[201]
+	mi := &file_messages_api_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17939,7 +18128,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{201}
+	return file_messages_api_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *LoginRequest) GetUser() string {
@@ -17992,7 +18181,7 @@ type GetOIDCRequest struct {
 
 func (x *GetOIDCRequest) Reset() {
 	*x = GetOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18004,7 +18193,7 @@ func (x *GetOIDCRequest) String() string {
 func (*GetOIDCRequest) ProtoMessage() {}
 
 func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[202]
+	mi := &file_messages_api_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18017,7 +18206,7 @@ func (x *GetOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCRequest.ProtoReflect.Descriptor instead.
 func (*GetOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{202}
+	return file_messages_api_proto_rawDescGZIP(), []int{204}
 }
 
 // Both fields are empty if the network has no OpenID Connect provider.
@@ -18033,7 +18222,7 @@ type GetOIDCResponse struct {
 
 func (x *GetOIDCResponse) Reset() {
 	*x = GetOIDCResponse{}
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18045,7 +18234,7 @@ func (x *GetOIDCResponse) String() string {
 func (*GetOIDCResponse) ProtoMessage() {}
 
 func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[203]
+	mi := &file_messages_api_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18058,7 +18247,7 @@ func (x *GetOIDCResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOIDCResponse.ProtoReflect.Descriptor instead.
 func (*GetOIDCResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{203}
+	return file_messages_api_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *GetOIDCResponse) GetAuthorizationUrl() string {
@@ -18088,7 +18277,7 @@ type LoginOIDCRequest struct {
 
 func (x *LoginOIDCRequest) Reset() {
 	*x = LoginOIDCRequest{}
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18100,7 +18289,7 @@ func (x *LoginOIDCRequest) String() string {
 func (*LoginOIDCRequest) ProtoMessage() {}
 
 func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[204]
+	mi := &file_messages_api_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18113,7 +18302,7 @@ func (x *LoginOIDCRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginOIDCRequest.ProtoReflect.Descriptor instead.
 func (*LoginOIDCRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{204}
+	return file_messages_api_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *LoginOIDCRequest) GetCode() string {
@@ -18147,7 +18336,7 @@ type Credential struct {
 
 func (x *Credential) Reset() {
 	*x = Credential{}
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18159,7 +18348,7 @@ func (x *Credential) String() string {
 func (*Credential) ProtoMessage() {}
 
 func (x *Credential) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[205]
+	mi := &file_messages_api_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18172,7 +18361,7 @@ func (x *Credential) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credential.ProtoReflect.Descriptor instead.
 func (*Credential) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{205}
+	return file_messages_api_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Credential) GetToken() string {
@@ -18211,7 +18400,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18223,7 +18412,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[206]
+	mi := &file_messages_api_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18236,7 +18425,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{206}
+	return file_messages_api_proto_rawDescGZIP(), []int{208}
 }
 
 type Identity struct {
@@ -18263,7 +18452,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18275,7 +18464,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[207]
+	mi := &file_messages_api_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18288,7 +18477,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{207}
+	return file_messages_api_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Identity) GetUser() string {
@@ -18361,7 +18550,7 @@ type CanRequest struct {
 
 func (x *CanRequest) Reset() {
 	*x = CanRequest{}
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18373,7 +18562,7 @@ func (x *CanRequest) String() string {
 func (*CanRequest) ProtoMessage() {}
 
 func (x *CanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[208]
+	mi := &file_messages_api_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18386,7 +18575,7 @@ func (x *CanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanRequest.ProtoReflect.Descriptor instead.
 func (*CanRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{208}
+	return file_messages_api_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *CanRequest) GetRight() string {
@@ -18422,7 +18611,7 @@ type CanResponse struct {
 
 func (x *CanResponse) Reset() {
 	*x = CanResponse{}
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18434,7 +18623,7 @@ func (x *CanResponse) String() string {
 func (*CanResponse) ProtoMessage() {}
 
 func (x *CanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[209]
+	mi := &file_messages_api_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18447,7 +18636,7 @@ func (x *CanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanResponse.ProtoReflect.Descriptor instead.
 func (*CanResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{209}
+	return file_messages_api_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *CanResponse) GetAllowed() bool {
@@ -18497,7 +18686,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18509,7 +18698,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[210]
+	mi := &file_messages_api_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18522,7 +18711,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{210}
+	return file_messages_api_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *AddTokenRequest) GetUser() string {
@@ -18592,14 +18781,20 @@ type CreateScopedTokenRequest struct {
 	// token expires no later than the token that creates it.
 	Lifetime int64 `protobuf:"varint,7,opt,name=lifetime,proto3" json:"lifetime,omitempty"`
 	// If true, the holder may also read the notifications from before its first watch. This needs `watch`.
-	History       bool `protobuf:"varint,8,opt,name=history,proto3" json:"history,omitempty"`
+	History bool `protobuf:"varint,8,opt,name=history,proto3" json:"history,omitempty"`
+	// If true, the holder's subscriptions to the actor count as a visit. This needs `subject`.
+	Visit bool `protobuf:"varint,41,opt,name=visit,proto3" json:"visit,omitempty"`
+	// If true, the holder may set its visit's presence. This needs `visit`.
+	Presence bool `protobuf:"varint,42,opt,name=presence,proto3" json:"presence,omitempty"`
+	// A query whose result the holder may follow. Use instead of an actor or a call.
+	Metrics       *QueryMetricsRequest `protobuf:"bytes,43,opt,name=metrics,proto3" json:"metrics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateScopedTokenRequest) Reset() {
 	*x = CreateScopedTokenRequest{}
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18611,7 +18806,7 @@ func (x *CreateScopedTokenRequest) String() string {
 func (*CreateScopedTokenRequest) ProtoMessage() {}
 
 func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[211]
+	mi := &file_messages_api_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18624,7 +18819,7 @@ func (x *CreateScopedTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateScopedTokenRequest.ProtoReflect.Descriptor instead.
 func (*CreateScopedTokenRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{211}
+	return file_messages_api_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *CreateScopedTokenRequest) GetClass() string {
@@ -18683,6 +18878,27 @@ func (x *CreateScopedTokenRequest) GetHistory() bool {
 	return false
 }
 
+func (x *CreateScopedTokenRequest) GetVisit() bool {
+	if x != nil {
+		return x.Visit
+	}
+	return false
+}
+
+func (x *CreateScopedTokenRequest) GetPresence() bool {
+	if x != nil {
+		return x.Presence
+	}
+	return false
+}
+
+func (x *CreateScopedTokenRequest) GetMetrics() *QueryMetricsRequest {
+	if x != nil {
+		return x.Metrics
+	}
+	return nil
+}
+
 type ScopedToken struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The token, which starts with `flow_scoped_`.
@@ -18695,7 +18911,7 @@ type ScopedToken struct {
 
 func (x *ScopedToken) Reset() {
 	*x = ScopedToken{}
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18707,7 +18923,7 @@ func (x *ScopedToken) String() string {
 func (*ScopedToken) ProtoMessage() {}
 
 func (x *ScopedToken) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[212]
+	mi := &file_messages_api_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18720,7 +18936,7 @@ func (x *ScopedToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopedToken.ProtoReflect.Descriptor instead.
 func (*ScopedToken) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{212}
+	return file_messages_api_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *ScopedToken) GetToken() string {
@@ -18748,7 +18964,7 @@ type RevokeTokensRequest struct {
 
 func (x *RevokeTokensRequest) Reset() {
 	*x = RevokeTokensRequest{}
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18760,7 +18976,7 @@ func (x *RevokeTokensRequest) String() string {
 func (*RevokeTokensRequest) ProtoMessage() {}
 
 func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[213]
+	mi := &file_messages_api_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18773,7 +18989,7 @@ func (x *RevokeTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokensRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{213}
+	return file_messages_api_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *RevokeTokensRequest) GetIds() []string {
@@ -18802,7 +19018,7 @@ type RevokeTokensResponse struct {
 
 func (x *RevokeTokensResponse) Reset() {
 	*x = RevokeTokensResponse{}
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18814,7 +19030,7 @@ func (x *RevokeTokensResponse) String() string {
 func (*RevokeTokensResponse) ProtoMessage() {}
 
 func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[214]
+	mi := &file_messages_api_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18827,7 +19043,7 @@ func (x *RevokeTokensResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokensResponse.ProtoReflect.Descriptor instead.
 func (*RevokeTokensResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{214}
+	return file_messages_api_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *RevokeTokensResponse) GetRevoked() []string {
@@ -18852,7 +19068,7 @@ type CheckClosingRequest struct {
 
 func (x *CheckClosingRequest) Reset() {
 	*x = CheckClosingRequest{}
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18864,7 +19080,7 @@ func (x *CheckClosingRequest) String() string {
 func (*CheckClosingRequest) ProtoMessage() {}
 
 func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[215]
+	mi := &file_messages_api_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18877,7 +19093,7 @@ func (x *CheckClosingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingRequest.ProtoReflect.Descriptor instead.
 func (*CheckClosingRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{215}
+	return file_messages_api_proto_rawDescGZIP(), []int{217}
 }
 
 // What would stop working, or need attention, if authentication were enabled.
@@ -18902,7 +19118,7 @@ type CheckClosingResponse struct {
 
 func (x *CheckClosingResponse) Reset() {
 	*x = CheckClosingResponse{}
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18914,7 +19130,7 @@ func (x *CheckClosingResponse) String() string {
 func (*CheckClosingResponse) ProtoMessage() {}
 
 func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[216]
+	mi := &file_messages_api_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18927,7 +19143,7 @@ func (x *CheckClosingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckClosingResponse.ProtoReflect.Descriptor instead.
 func (*CheckClosingResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{216}
+	return file_messages_api_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *CheckClosingResponse) GetVisitors() []*Visitor {
@@ -18987,7 +19203,7 @@ type Visitor struct {
 
 func (x *Visitor) Reset() {
 	*x = Visitor{}
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18999,7 +19215,7 @@ func (x *Visitor) String() string {
 func (*Visitor) ProtoMessage() {}
 
 func (x *Visitor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[217]
+	mi := &file_messages_api_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19012,7 +19228,7 @@ func (x *Visitor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Visitor.ProtoReflect.Descriptor instead.
 func (*Visitor) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{217}
+	return file_messages_api_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Visitor) GetAddress() string {
@@ -19056,7 +19272,7 @@ type ClosingNote struct {
 
 func (x *ClosingNote) Reset() {
 	*x = ClosingNote{}
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19068,7 +19284,7 @@ func (x *ClosingNote) String() string {
 func (*ClosingNote) ProtoMessage() {}
 
 func (x *ClosingNote) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[218]
+	mi := &file_messages_api_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19081,7 +19297,7 @@ func (x *ClosingNote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosingNote.ProtoReflect.Descriptor instead.
 func (*ClosingNote) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{218}
+	return file_messages_api_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ClosingNote) GetProcessor() string {
@@ -19118,7 +19334,7 @@ type ListAuditRequest struct {
 
 func (x *ListAuditRequest) Reset() {
 	*x = ListAuditRequest{}
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19130,7 +19346,7 @@ func (x *ListAuditRequest) String() string {
 func (*ListAuditRequest) ProtoMessage() {}
 
 func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[219]
+	mi := &file_messages_api_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19143,7 +19359,7 @@ func (x *ListAuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditRequest.ProtoReflect.Descriptor instead.
 func (*ListAuditRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{219}
+	return file_messages_api_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ListAuditRequest) GetSince() int64 {
@@ -19199,7 +19415,7 @@ type ListAuditResponse struct {
 
 func (x *ListAuditResponse) Reset() {
 	*x = ListAuditResponse{}
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19211,7 +19427,7 @@ func (x *ListAuditResponse) String() string {
 func (*ListAuditResponse) ProtoMessage() {}
 
 func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[220]
+	mi := &file_messages_api_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19224,7 +19440,7 @@ func (x *ListAuditResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAuditResponse.ProtoReflect.Descriptor instead.
 func (*ListAuditResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{220}
+	return file_messages_api_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ListAuditResponse) GetChanges() []*Audited {
@@ -19249,7 +19465,7 @@ type RotateRequest struct {
 
 func (x *RotateRequest) Reset() {
 	*x = RotateRequest{}
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19261,7 +19477,7 @@ func (x *RotateRequest) String() string {
 func (*RotateRequest) ProtoMessage() {}
 
 func (x *RotateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[221]
+	mi := &file_messages_api_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19274,7 +19490,7 @@ func (x *RotateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateRequest.ProtoReflect.Descriptor instead.
 func (*RotateRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{221}
+	return file_messages_api_proto_rawDescGZIP(), []int{223}
 }
 
 type RotateResponse struct {
@@ -19289,7 +19505,7 @@ type RotateResponse struct {
 
 func (x *RotateResponse) Reset() {
 	*x = RotateResponse{}
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19301,7 +19517,7 @@ func (x *RotateResponse) String() string {
 func (*RotateResponse) ProtoMessage() {}
 
 func (x *RotateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[222]
+	mi := &file_messages_api_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19314,7 +19530,7 @@ func (x *RotateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateResponse.ProtoReflect.Descriptor instead.
 func (*RotateResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{222}
+	return file_messages_api_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *RotateResponse) GetNodes() []string {
@@ -19341,7 +19557,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19353,7 +19569,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[223]
+	mi := &file_messages_api_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19366,7 +19582,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{223}
+	return file_messages_api_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *InviteRequest) GetLifetime() int64 {
@@ -19388,7 +19604,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19400,7 +19616,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[224]
+	mi := &file_messages_api_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19413,7 +19629,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{224}
+	return file_messages_api_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Invitation) GetInvite() string {
@@ -19442,7 +19658,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19454,7 +19670,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[225]
+	mi := &file_messages_api_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19467,7 +19683,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{225}
+	return file_messages_api_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *JoinRequest) GetEnds() int64 {
@@ -19493,7 +19709,7 @@ type JoinResponse struct {
 
 func (x *JoinResponse) Reset() {
 	*x = JoinResponse{}
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19505,7 +19721,7 @@ func (x *JoinResponse) String() string {
 func (*JoinResponse) ProtoMessage() {}
 
 func (x *JoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[226]
+	mi := &file_messages_api_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19518,7 +19734,7 @@ func (x *JoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinResponse.ProtoReflect.Descriptor instead.
 func (*JoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{226}
+	return file_messages_api_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *JoinResponse) GetSecret() []byte {
@@ -19540,7 +19756,7 @@ type ListSlotsRequest struct {
 
 func (x *ListSlotsRequest) Reset() {
 	*x = ListSlotsRequest{}
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19552,7 +19768,7 @@ func (x *ListSlotsRequest) String() string {
 func (*ListSlotsRequest) ProtoMessage() {}
 
 func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[227]
+	mi := &file_messages_api_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19565,7 +19781,7 @@ func (x *ListSlotsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsRequest.ProtoReflect.Descriptor instead.
 func (*ListSlotsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{227}
+	return file_messages_api_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ListSlotsRequest) GetNode() string {
@@ -19592,7 +19808,7 @@ type ListSlotsResponse struct {
 
 func (x *ListSlotsResponse) Reset() {
 	*x = ListSlotsResponse{}
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19604,7 +19820,7 @@ func (x *ListSlotsResponse) String() string {
 func (*ListSlotsResponse) ProtoMessage() {}
 
 func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[228]
+	mi := &file_messages_api_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19617,7 +19833,7 @@ func (x *ListSlotsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSlotsResponse.ProtoReflect.Descriptor instead.
 func (*ListSlotsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{228}
+	return file_messages_api_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *ListSlotsResponse) GetNodes() []*NodeSlots {
@@ -19642,7 +19858,7 @@ type ListShardsRequest struct {
 
 func (x *ListShardsRequest) Reset() {
 	*x = ListShardsRequest{}
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19654,7 +19870,7 @@ func (x *ListShardsRequest) String() string {
 func (*ListShardsRequest) ProtoMessage() {}
 
 func (x *ListShardsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[229]
+	mi := &file_messages_api_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19667,7 +19883,7 @@ func (x *ListShardsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListShardsRequest.ProtoReflect.Descriptor instead.
 func (*ListShardsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{229}
+	return file_messages_api_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ListShardsRequest) GetProcessor() string {
@@ -19707,7 +19923,7 @@ type ListShardsResponse struct {
 
 func (x *ListShardsResponse) Reset() {
 	*x = ListShardsResponse{}
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19719,7 +19935,7 @@ func (x *ListShardsResponse) String() string {
 func (*ListShardsResponse) ProtoMessage() {}
 
 func (x *ListShardsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[230]
+	mi := &file_messages_api_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19732,7 +19948,7 @@ func (x *ListShardsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListShardsResponse.ProtoReflect.Descriptor instead.
 func (*ListShardsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{230}
+	return file_messages_api_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *ListShardsResponse) GetShards() []*ShardInfo {
@@ -19790,7 +20006,7 @@ type ShardInfo struct {
 
 func (x *ShardInfo) Reset() {
 	*x = ShardInfo{}
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19802,7 +20018,7 @@ func (x *ShardInfo) String() string {
 func (*ShardInfo) ProtoMessage() {}
 
 func (x *ShardInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[231]
+	mi := &file_messages_api_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19815,7 +20031,7 @@ func (x *ShardInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardInfo.ProtoReflect.Descriptor instead.
 func (*ShardInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{231}
+	return file_messages_api_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ShardInfo) GetPartition() uint32 {
@@ -19907,7 +20123,7 @@ type ClassShards struct {
 
 func (x *ClassShards) Reset() {
 	*x = ClassShards{}
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19919,7 +20135,7 @@ func (x *ClassShards) String() string {
 func (*ClassShards) ProtoMessage() {}
 
 func (x *ClassShards) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[232]
+	mi := &file_messages_api_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19932,7 +20148,7 @@ func (x *ClassShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassShards.ProtoReflect.Descriptor instead.
 func (*ClassShards) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{232}
+	return file_messages_api_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *ClassShards) GetClass() string {
@@ -20008,7 +20224,7 @@ type SocketShards struct {
 
 func (x *SocketShards) Reset() {
 	*x = SocketShards{}
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20020,7 +20236,7 @@ func (x *SocketShards) String() string {
 func (*SocketShards) ProtoMessage() {}
 
 func (x *SocketShards) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[233]
+	mi := &file_messages_api_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20033,7 +20249,7 @@ func (x *SocketShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketShards.ProtoReflect.Descriptor instead.
 func (*SocketShards) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{233}
+	return file_messages_api_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *SocketShards) GetSocket() string {
@@ -20090,7 +20306,7 @@ type NodeSlots struct {
 
 func (x *NodeSlots) Reset() {
 	*x = NodeSlots{}
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20102,7 +20318,7 @@ func (x *NodeSlots) String() string {
 func (*NodeSlots) ProtoMessage() {}
 
 func (x *NodeSlots) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[234]
+	mi := &file_messages_api_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20115,7 +20331,7 @@ func (x *NodeSlots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSlots.ProtoReflect.Descriptor instead.
 func (*NodeSlots) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{234}
+	return file_messages_api_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *NodeSlots) GetNode() string {
@@ -20219,7 +20435,7 @@ type SlotInfo struct {
 
 func (x *SlotInfo) Reset() {
 	*x = SlotInfo{}
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20231,7 +20447,7 @@ func (x *SlotInfo) String() string {
 func (*SlotInfo) ProtoMessage() {}
 
 func (x *SlotInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[235]
+	mi := &file_messages_api_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20244,7 +20460,7 @@ func (x *SlotInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotInfo.ProtoReflect.Descriptor instead.
 func (*SlotInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{235}
+	return file_messages_api_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *SlotInfo) GetProcessor() string {
@@ -20387,7 +20603,7 @@ type StuckCall struct {
 
 func (x *StuckCall) Reset() {
 	*x = StuckCall{}
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20399,7 +20615,7 @@ func (x *StuckCall) String() string {
 func (*StuckCall) ProtoMessage() {}
 
 func (x *StuckCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[236]
+	mi := &file_messages_api_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20412,7 +20628,7 @@ func (x *StuckCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StuckCall.ProtoReflect.Descriptor instead.
 func (*StuckCall) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{236}
+	return file_messages_api_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *StuckCall) GetId() string {
@@ -20449,7 +20665,7 @@ type GetHistoryRequest struct {
 
 func (x *GetHistoryRequest) Reset() {
 	*x = GetHistoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20461,7 +20677,7 @@ func (x *GetHistoryRequest) String() string {
 func (*GetHistoryRequest) ProtoMessage() {}
 
 func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[237]
+	mi := &file_messages_api_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20474,7 +20690,7 @@ func (x *GetHistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHistoryRequest.ProtoReflect.Descriptor instead.
 func (*GetHistoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{237}
+	return file_messages_api_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *GetHistoryRequest) GetSocket() string {
@@ -20508,7 +20724,7 @@ type History struct {
 
 func (x *History) Reset() {
 	*x = History{}
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20520,7 +20736,7 @@ func (x *History) String() string {
 func (*History) ProtoMessage() {}
 
 func (x *History) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[238]
+	mi := &file_messages_api_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20533,7 +20749,7 @@ func (x *History) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use History.ProtoReflect.Descriptor instead.
 func (*History) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{238}
+	return file_messages_api_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *History) GetMinutes() []*Minute {
@@ -20572,7 +20788,7 @@ type GetRatesRequest struct {
 
 func (x *GetRatesRequest) Reset() {
 	*x = GetRatesRequest{}
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20584,7 +20800,7 @@ func (x *GetRatesRequest) String() string {
 func (*GetRatesRequest) ProtoMessage() {}
 
 func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[239]
+	mi := &file_messages_api_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20597,7 +20813,7 @@ func (x *GetRatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRatesRequest.ProtoReflect.Descriptor instead.
 func (*GetRatesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{239}
+	return file_messages_api_proto_rawDescGZIP(), []int{241}
 }
 
 // The network's call rates. A node calculates them by comparing the call counters with those that
@@ -20619,7 +20835,7 @@ type NetworkRates struct {
 
 func (x *NetworkRates) Reset() {
 	*x = NetworkRates{}
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20631,7 +20847,7 @@ func (x *NetworkRates) String() string {
 func (*NetworkRates) ProtoMessage() {}
 
 func (x *NetworkRates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[240]
+	mi := &file_messages_api_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20644,7 +20860,7 @@ func (x *NetworkRates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NetworkRates.ProtoReflect.Descriptor instead.
 func (*NetworkRates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{240}
+	return file_messages_api_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *NetworkRates) GetAccepted() float64 {
@@ -20704,7 +20920,7 @@ type Minute struct {
 
 func (x *Minute) Reset() {
 	*x = Minute{}
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20716,7 +20932,7 @@ func (x *Minute) String() string {
 func (*Minute) ProtoMessage() {}
 
 func (x *Minute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[241]
+	mi := &file_messages_api_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20729,7 +20945,7 @@ func (x *Minute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Minute.ProtoReflect.Descriptor instead.
 func (*Minute) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{241}
+	return file_messages_api_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *Minute) GetAt() int64 {
@@ -20795,7 +21011,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20807,7 +21023,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[242]
+	mi := &file_messages_api_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20820,7 +21036,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{242}
+	return file_messages_api_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *ExportRequest) GetDocument() string {
@@ -20857,7 +21073,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20869,7 +21085,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[243]
+	mi := &file_messages_api_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20882,7 +21098,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{243}
+	return file_messages_api_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *ExportResponse) GetText() string {
@@ -20920,7 +21136,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20932,7 +21148,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[244]
+	mi := &file_messages_api_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20945,7 +21161,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{244}
+	return file_messages_api_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *Seen) GetKind() Kind {
@@ -21000,7 +21216,7 @@ type ComposeRequest struct {
 
 func (x *ComposeRequest) Reset() {
 	*x = ComposeRequest{}
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21012,7 +21228,7 @@ func (x *ComposeRequest) String() string {
 func (*ComposeRequest) ProtoMessage() {}
 
 func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[245]
+	mi := &file_messages_api_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21025,7 +21241,7 @@ func (x *ComposeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeRequest.ProtoReflect.Descriptor instead.
 func (*ComposeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{245}
+	return file_messages_api_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ComposeRequest) GetText() string {
@@ -21119,7 +21335,7 @@ type ComposePlan struct {
 
 func (x *ComposePlan) Reset() {
 	*x = ComposePlan{}
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21131,7 +21347,7 @@ func (x *ComposePlan) String() string {
 func (*ComposePlan) ProtoMessage() {}
 
 func (x *ComposePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[246]
+	mi := &file_messages_api_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21144,7 +21360,7 @@ func (x *ComposePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposePlan.ProtoReflect.Descriptor instead.
 func (*ComposePlan) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{246}
+	return file_messages_api_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ComposePlan) GetDocument() string {
@@ -21219,7 +21435,7 @@ type ComposeChange struct {
 
 func (x *ComposeChange) Reset() {
 	*x = ComposeChange{}
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21231,7 +21447,7 @@ func (x *ComposeChange) String() string {
 func (*ComposeChange) ProtoMessage() {}
 
 func (x *ComposeChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[247]
+	mi := &file_messages_api_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21244,7 +21460,7 @@ func (x *ComposeChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeChange.ProtoReflect.Descriptor instead.
 func (*ComposeChange) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{247}
+	return file_messages_api_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *ComposeChange) GetAction() string {
@@ -21317,7 +21533,7 @@ type ComposeValue struct {
 
 func (x *ComposeValue) Reset() {
 	*x = ComposeValue{}
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21329,7 +21545,7 @@ func (x *ComposeValue) String() string {
 func (*ComposeValue) ProtoMessage() {}
 
 func (x *ComposeValue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[248]
+	mi := &file_messages_api_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21342,7 +21558,7 @@ func (x *ComposeValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComposeValue.ProtoReflect.Descriptor instead.
 func (*ComposeValue) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{248}
+	return file_messages_api_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *ComposeValue) GetWord() string {
@@ -21378,7 +21594,7 @@ type SelectRequest struct {
 
 func (x *SelectRequest) Reset() {
 	*x = SelectRequest{}
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21390,7 +21606,7 @@ func (x *SelectRequest) String() string {
 func (*SelectRequest) ProtoMessage() {}
 
 func (x *SelectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[249]
+	mi := &file_messages_api_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21403,7 +21619,7 @@ func (x *SelectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectRequest.ProtoReflect.Descriptor instead.
 func (*SelectRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{249}
+	return file_messages_api_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *SelectRequest) GetStatement() string {
@@ -21434,7 +21650,7 @@ type SelectResponse struct {
 
 func (x *SelectResponse) Reset() {
 	*x = SelectResponse{}
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21446,7 +21662,7 @@ func (x *SelectResponse) String() string {
 func (*SelectResponse) ProtoMessage() {}
 
 func (x *SelectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[250]
+	mi := &file_messages_api_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21459,7 +21675,7 @@ func (x *SelectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectResponse.ProtoReflect.Descriptor instead.
 func (*SelectResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{250}
+	return file_messages_api_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *SelectResponse) GetColumns() []string {
@@ -21491,7 +21707,7 @@ type DescribeRequest struct {
 
 func (x *DescribeRequest) Reset() {
 	*x = DescribeRequest{}
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21503,7 +21719,7 @@ func (x *DescribeRequest) String() string {
 func (*DescribeRequest) ProtoMessage() {}
 
 func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[251]
+	mi := &file_messages_api_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21516,7 +21732,7 @@ func (x *DescribeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeRequest.ProtoReflect.Descriptor instead.
 func (*DescribeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{251}
+	return file_messages_api_proto_rawDescGZIP(), []int{253}
 }
 
 type DescribeResponse struct {
@@ -21528,7 +21744,7 @@ type DescribeResponse struct {
 
 func (x *DescribeResponse) Reset() {
 	*x = DescribeResponse{}
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21540,7 +21756,7 @@ func (x *DescribeResponse) String() string {
 func (*DescribeResponse) ProtoMessage() {}
 
 func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[252]
+	mi := &file_messages_api_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21553,7 +21769,7 @@ func (x *DescribeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeResponse.ProtoReflect.Descriptor instead.
 func (*DescribeResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{252}
+	return file_messages_api_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *DescribeResponse) GetTables() []*TableInfo {
@@ -21575,7 +21791,7 @@ type TableInfo struct {
 
 func (x *TableInfo) Reset() {
 	*x = TableInfo{}
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21587,7 +21803,7 @@ func (x *TableInfo) String() string {
 func (*TableInfo) ProtoMessage() {}
 
 func (x *TableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[253]
+	mi := &file_messages_api_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21600,7 +21816,7 @@ func (x *TableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableInfo.ProtoReflect.Descriptor instead.
 func (*TableInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{253}
+	return file_messages_api_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *TableInfo) GetName() string {
@@ -21639,7 +21855,7 @@ type ColumnInfo struct {
 
 func (x *ColumnInfo) Reset() {
 	*x = ColumnInfo{}
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21651,7 +21867,7 @@ func (x *ColumnInfo) String() string {
 func (*ColumnInfo) ProtoMessage() {}
 
 func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[254]
+	mi := &file_messages_api_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21664,7 +21880,7 @@ func (x *ColumnInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnInfo.ProtoReflect.Descriptor instead.
 func (*ColumnInfo) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{254}
+	return file_messages_api_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *ColumnInfo) GetName() string {
@@ -21705,7 +21921,7 @@ type Rates struct {
 
 func (x *Rates) Reset() {
 	*x = Rates{}
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21717,7 +21933,7 @@ func (x *Rates) String() string {
 func (*Rates) ProtoMessage() {}
 
 func (x *Rates) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[255]
+	mi := &file_messages_api_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21730,7 +21946,7 @@ func (x *Rates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rates.ProtoReflect.Descriptor instead.
 func (*Rates) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{255}
+	return file_messages_api_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *Rates) GetSockets() map[string]float64 {
@@ -21753,7 +21969,7 @@ type SummarizeDeadRequest struct {
 
 func (x *SummarizeDeadRequest) Reset() {
 	*x = SummarizeDeadRequest{}
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21765,7 +21981,7 @@ func (x *SummarizeDeadRequest) String() string {
 func (*SummarizeDeadRequest) ProtoMessage() {}
 
 func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[256]
+	mi := &file_messages_api_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21778,7 +21994,7 @@ func (x *SummarizeDeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SummarizeDeadRequest.ProtoReflect.Descriptor instead.
 func (*SummarizeDeadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{256}
+	return file_messages_api_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *SummarizeDeadRequest) GetSocket() string {
@@ -21816,7 +22032,7 @@ type DeadSummary struct {
 
 func (x *DeadSummary) Reset() {
 	*x = DeadSummary{}
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21828,7 +22044,7 @@ func (x *DeadSummary) String() string {
 func (*DeadSummary) ProtoMessage() {}
 
 func (x *DeadSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[257]
+	mi := &file_messages_api_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21841,7 +22057,7 @@ func (x *DeadSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadSummary.ProtoReflect.Descriptor instead.
 func (*DeadSummary) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{257}
+	return file_messages_api_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *DeadSummary) GetGroups() []*DeadGroup {
@@ -21887,7 +22103,7 @@ type DeadGroup struct {
 
 func (x *DeadGroup) Reset() {
 	*x = DeadGroup{}
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21899,7 +22115,7 @@ func (x *DeadGroup) String() string {
 func (*DeadGroup) ProtoMessage() {}
 
 func (x *DeadGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[258]
+	mi := &file_messages_api_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21912,7 +22128,7 @@ func (x *DeadGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadGroup.ProtoReflect.Descriptor instead.
 func (*DeadGroup) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{258}
+	return file_messages_api_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *DeadGroup) GetSocket() string {
@@ -21979,7 +22195,7 @@ type ListFlowsRequest struct {
 
 func (x *ListFlowsRequest) Reset() {
 	*x = ListFlowsRequest{}
-	mi := &file_messages_api_proto_msgTypes[259]
+	mi := &file_messages_api_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21991,7 +22207,7 @@ func (x *ListFlowsRequest) String() string {
 func (*ListFlowsRequest) ProtoMessage() {}
 
 func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[259]
+	mi := &file_messages_api_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22004,7 +22220,7 @@ func (x *ListFlowsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsRequest.ProtoReflect.Descriptor instead.
 func (*ListFlowsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{259}
+	return file_messages_api_proto_rawDescGZIP(), []int{261}
 }
 
 type ListFlowsResponse struct {
@@ -22018,7 +22234,7 @@ type ListFlowsResponse struct {
 
 func (x *ListFlowsResponse) Reset() {
 	*x = ListFlowsResponse{}
-	mi := &file_messages_api_proto_msgTypes[260]
+	mi := &file_messages_api_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22030,7 +22246,7 @@ func (x *ListFlowsResponse) String() string {
 func (*ListFlowsResponse) ProtoMessage() {}
 
 func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[260]
+	mi := &file_messages_api_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22043,7 +22259,7 @@ func (x *ListFlowsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFlowsResponse.ProtoReflect.Descriptor instead.
 func (*ListFlowsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{260}
+	return file_messages_api_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *ListFlowsResponse) GetFlows() []*ConnectedFlow {
@@ -22078,7 +22294,7 @@ type ConnectedFlow struct {
 
 func (x *ConnectedFlow) Reset() {
 	*x = ConnectedFlow{}
-	mi := &file_messages_api_proto_msgTypes[261]
+	mi := &file_messages_api_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22090,7 +22306,7 @@ func (x *ConnectedFlow) String() string {
 func (*ConnectedFlow) ProtoMessage() {}
 
 func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[261]
+	mi := &file_messages_api_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22103,7 +22319,7 @@ func (x *ConnectedFlow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectedFlow.ProtoReflect.Descriptor instead.
 func (*ConnectedFlow) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{261}
+	return file_messages_api_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *ConnectedFlow) GetName() string {
@@ -22154,7 +22370,7 @@ type PlaceRequest struct {
 
 func (x *PlaceRequest) Reset() {
 	*x = PlaceRequest{}
-	mi := &file_messages_api_proto_msgTypes[262]
+	mi := &file_messages_api_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22166,7 +22382,7 @@ func (x *PlaceRequest) String() string {
 func (*PlaceRequest) ProtoMessage() {}
 
 func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[262]
+	mi := &file_messages_api_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22179,7 +22395,7 @@ func (x *PlaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceRequest.ProtoReflect.Descriptor instead.
 func (*PlaceRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{262}
+	return file_messages_api_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *PlaceRequest) GetView() string {
@@ -22206,7 +22422,7 @@ type ListCommitsRequest struct {
 
 func (x *ListCommitsRequest) Reset() {
 	*x = ListCommitsRequest{}
-	mi := &file_messages_api_proto_msgTypes[263]
+	mi := &file_messages_api_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22218,7 +22434,7 @@ func (x *ListCommitsRequest) String() string {
 func (*ListCommitsRequest) ProtoMessage() {}
 
 func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[263]
+	mi := &file_messages_api_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22231,7 +22447,7 @@ func (x *ListCommitsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsRequest.ProtoReflect.Descriptor instead.
 func (*ListCommitsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{263}
+	return file_messages_api_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *ListCommitsRequest) GetProcessor() string {
@@ -22251,7 +22467,7 @@ type ListCommitsResponse struct {
 
 func (x *ListCommitsResponse) Reset() {
 	*x = ListCommitsResponse{}
-	mi := &file_messages_api_proto_msgTypes[264]
+	mi := &file_messages_api_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22263,7 +22479,7 @@ func (x *ListCommitsResponse) String() string {
 func (*ListCommitsResponse) ProtoMessage() {}
 
 func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[264]
+	mi := &file_messages_api_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22276,7 +22492,7 @@ func (x *ListCommitsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCommitsResponse.ProtoReflect.Descriptor instead.
 func (*ListCommitsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{264}
+	return file_messages_api_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *ListCommitsResponse) GetCommits() []*Commit {
@@ -22299,7 +22515,7 @@ type Commit struct {
 
 func (x *Commit) Reset() {
 	*x = Commit{}
-	mi := &file_messages_api_proto_msgTypes[265]
+	mi := &file_messages_api_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22311,7 +22527,7 @@ func (x *Commit) String() string {
 func (*Commit) ProtoMessage() {}
 
 func (x *Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[265]
+	mi := &file_messages_api_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22324,7 +22540,7 @@ func (x *Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Commit.ProtoReflect.Descriptor instead.
 func (*Commit) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{265}
+	return file_messages_api_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *Commit) GetHash() string {
@@ -22372,7 +22588,7 @@ type CommitFilesRequest struct {
 
 func (x *CommitFilesRequest) Reset() {
 	*x = CommitFilesRequest{}
-	mi := &file_messages_api_proto_msgTypes[266]
+	mi := &file_messages_api_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22384,7 +22600,7 @@ func (x *CommitFilesRequest) String() string {
 func (*CommitFilesRequest) ProtoMessage() {}
 
 func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[266]
+	mi := &file_messages_api_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22397,7 +22613,7 @@ func (x *CommitFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesRequest.ProtoReflect.Descriptor instead.
 func (*CommitFilesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{266}
+	return file_messages_api_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *CommitFilesRequest) GetRepository() string {
@@ -22438,7 +22654,7 @@ type CommitFilesResponse struct {
 
 func (x *CommitFilesResponse) Reset() {
 	*x = CommitFilesResponse{}
-	mi := &file_messages_api_proto_msgTypes[267]
+	mi := &file_messages_api_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22450,7 +22666,7 @@ func (x *CommitFilesResponse) String() string {
 func (*CommitFilesResponse) ProtoMessage() {}
 
 func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[267]
+	mi := &file_messages_api_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22463,7 +22679,7 @@ func (x *CommitFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitFilesResponse.ProtoReflect.Descriptor instead.
 func (*CommitFilesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{267}
+	return file_messages_api_proto_rawDescGZIP(), []int{269}
 }
 
 func (x *CommitFilesResponse) GetCommit() string {
@@ -22495,7 +22711,7 @@ type PrepareUploadRequest struct {
 
 func (x *PrepareUploadRequest) Reset() {
 	*x = PrepareUploadRequest{}
-	mi := &file_messages_api_proto_msgTypes[268]
+	mi := &file_messages_api_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22507,7 +22723,7 @@ func (x *PrepareUploadRequest) String() string {
 func (*PrepareUploadRequest) ProtoMessage() {}
 
 func (x *PrepareUploadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[268]
+	mi := &file_messages_api_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22520,7 +22736,7 @@ func (x *PrepareUploadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrepareUploadRequest.ProtoReflect.Descriptor instead.
 func (*PrepareUploadRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{268}
+	return file_messages_api_proto_rawDescGZIP(), []int{270}
 }
 
 func (x *PrepareUploadRequest) GetProcessor() string {
@@ -22586,7 +22802,7 @@ type PrepareUploadResponse struct {
 
 func (x *PrepareUploadResponse) Reset() {
 	*x = PrepareUploadResponse{}
-	mi := &file_messages_api_proto_msgTypes[269]
+	mi := &file_messages_api_proto_msgTypes[271]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22598,7 +22814,7 @@ func (x *PrepareUploadResponse) String() string {
 func (*PrepareUploadResponse) ProtoMessage() {}
 
 func (x *PrepareUploadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[269]
+	mi := &file_messages_api_proto_msgTypes[271]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22611,7 +22827,7 @@ func (x *PrepareUploadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrepareUploadResponse.ProtoReflect.Descriptor instead.
 func (*PrepareUploadResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{269}
+	return file_messages_api_proto_rawDescGZIP(), []int{271}
 }
 
 func (x *PrepareUploadResponse) GetReadable() bool {
@@ -22651,7 +22867,7 @@ type ReadRepositoryRequest struct {
 
 func (x *ReadRepositoryRequest) Reset() {
 	*x = ReadRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[270]
+	mi := &file_messages_api_proto_msgTypes[272]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22663,7 +22879,7 @@ func (x *ReadRepositoryRequest) String() string {
 func (*ReadRepositoryRequest) ProtoMessage() {}
 
 func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[270]
+	mi := &file_messages_api_proto_msgTypes[272]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22676,7 +22892,7 @@ func (x *ReadRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{270}
+	return file_messages_api_proto_rawDescGZIP(), []int{272}
 }
 
 func (x *ReadRepositoryRequest) GetRepository() string {
@@ -22717,7 +22933,7 @@ type ReadRepositoryResponse struct {
 
 func (x *ReadRepositoryResponse) Reset() {
 	*x = ReadRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[271]
+	mi := &file_messages_api_proto_msgTypes[273]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22729,7 +22945,7 @@ func (x *ReadRepositoryResponse) String() string {
 func (*ReadRepositoryResponse) ProtoMessage() {}
 
 func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[271]
+	mi := &file_messages_api_proto_msgTypes[273]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22742,7 +22958,7 @@ func (x *ReadRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*ReadRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{271}
+	return file_messages_api_proto_rawDescGZIP(), []int{273}
 }
 
 func (x *ReadRepositoryResponse) GetCommits() []*StoredCommit {
@@ -22760,7 +22976,7 @@ type ListRepositoriesRequest struct {
 
 func (x *ListRepositoriesRequest) Reset() {
 	*x = ListRepositoriesRequest{}
-	mi := &file_messages_api_proto_msgTypes[272]
+	mi := &file_messages_api_proto_msgTypes[274]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22772,7 +22988,7 @@ func (x *ListRepositoriesRequest) String() string {
 func (*ListRepositoriesRequest) ProtoMessage() {}
 
 func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[272]
+	mi := &file_messages_api_proto_msgTypes[274]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22785,7 +23001,7 @@ func (x *ListRepositoriesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesRequest.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{272}
+	return file_messages_api_proto_rawDescGZIP(), []int{274}
 }
 
 type ListRepositoriesResponse struct {
@@ -22798,7 +23014,7 @@ type ListRepositoriesResponse struct {
 
 func (x *ListRepositoriesResponse) Reset() {
 	*x = ListRepositoriesResponse{}
-	mi := &file_messages_api_proto_msgTypes[273]
+	mi := &file_messages_api_proto_msgTypes[275]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22810,7 +23026,7 @@ func (x *ListRepositoriesResponse) String() string {
 func (*ListRepositoriesResponse) ProtoMessage() {}
 
 func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[273]
+	mi := &file_messages_api_proto_msgTypes[275]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22823,7 +23039,7 @@ func (x *ListRepositoriesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRepositoriesResponse.ProtoReflect.Descriptor instead.
 func (*ListRepositoriesResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{273}
+	return file_messages_api_proto_rawDescGZIP(), []int{275}
 }
 
 func (x *ListRepositoriesResponse) GetRepositories() []*StoredRepository {
@@ -22843,7 +23059,7 @@ type DeleteRepositoryRequest struct {
 
 func (x *DeleteRepositoryRequest) Reset() {
 	*x = DeleteRepositoryRequest{}
-	mi := &file_messages_api_proto_msgTypes[274]
+	mi := &file_messages_api_proto_msgTypes[276]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22855,7 +23071,7 @@ func (x *DeleteRepositoryRequest) String() string {
 func (*DeleteRepositoryRequest) ProtoMessage() {}
 
 func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[274]
+	mi := &file_messages_api_proto_msgTypes[276]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22868,7 +23084,7 @@ func (x *DeleteRepositoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{274}
+	return file_messages_api_proto_rawDescGZIP(), []int{276}
 }
 
 func (x *DeleteRepositoryRequest) GetRepository() string {
@@ -22886,7 +23102,7 @@ type DeleteRepositoryResponse struct {
 
 func (x *DeleteRepositoryResponse) Reset() {
 	*x = DeleteRepositoryResponse{}
-	mi := &file_messages_api_proto_msgTypes[275]
+	mi := &file_messages_api_proto_msgTypes[277]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22898,7 +23114,7 @@ func (x *DeleteRepositoryResponse) String() string {
 func (*DeleteRepositoryResponse) ProtoMessage() {}
 
 func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[275]
+	mi := &file_messages_api_proto_msgTypes[277]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22911,7 +23127,7 @@ func (x *DeleteRepositoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRepositoryResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRepositoryResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{275}
+	return file_messages_api_proto_rawDescGZIP(), []int{277}
 }
 
 type ListVersionsRequest struct {
@@ -22925,7 +23141,7 @@ type ListVersionsRequest struct {
 
 func (x *ListVersionsRequest) Reset() {
 	*x = ListVersionsRequest{}
-	mi := &file_messages_api_proto_msgTypes[276]
+	mi := &file_messages_api_proto_msgTypes[278]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22937,7 +23153,7 @@ func (x *ListVersionsRequest) String() string {
 func (*ListVersionsRequest) ProtoMessage() {}
 
 func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[276]
+	mi := &file_messages_api_proto_msgTypes[278]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22950,7 +23166,7 @@ func (x *ListVersionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsRequest.ProtoReflect.Descriptor instead.
 func (*ListVersionsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{276}
+	return file_messages_api_proto_rawDescGZIP(), []int{278}
 }
 
 func (x *ListVersionsRequest) GetProcessor() string {
@@ -22977,7 +23193,7 @@ type ListVersionsResponse struct {
 
 func (x *ListVersionsResponse) Reset() {
 	*x = ListVersionsResponse{}
-	mi := &file_messages_api_proto_msgTypes[277]
+	mi := &file_messages_api_proto_msgTypes[279]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22989,7 +23205,7 @@ func (x *ListVersionsResponse) String() string {
 func (*ListVersionsResponse) ProtoMessage() {}
 
 func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[277]
+	mi := &file_messages_api_proto_msgTypes[279]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23002,7 +23218,7 @@ func (x *ListVersionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersionsResponse.ProtoReflect.Descriptor instead.
 func (*ListVersionsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{277}
+	return file_messages_api_proto_rawDescGZIP(), []int{279}
 }
 
 func (x *ListVersionsResponse) GetTexts() []*FunctionText {
@@ -23023,7 +23239,7 @@ type PreviewScheduleRequest struct {
 
 func (x *PreviewScheduleRequest) Reset() {
 	*x = PreviewScheduleRequest{}
-	mi := &file_messages_api_proto_msgTypes[278]
+	mi := &file_messages_api_proto_msgTypes[280]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23035,7 +23251,7 @@ func (x *PreviewScheduleRequest) String() string {
 func (*PreviewScheduleRequest) ProtoMessage() {}
 
 func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[278]
+	mi := &file_messages_api_proto_msgTypes[280]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23048,7 +23264,7 @@ func (x *PreviewScheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewScheduleRequest.ProtoReflect.Descriptor instead.
 func (*PreviewScheduleRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{278}
+	return file_messages_api_proto_rawDescGZIP(), []int{280}
 }
 
 func (x *PreviewScheduleRequest) GetCron() string {
@@ -23079,7 +23295,7 @@ type FunctionText struct {
 
 func (x *FunctionText) Reset() {
 	*x = FunctionText{}
-	mi := &file_messages_api_proto_msgTypes[279]
+	mi := &file_messages_api_proto_msgTypes[281]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23091,7 +23307,7 @@ func (x *FunctionText) String() string {
 func (*FunctionText) ProtoMessage() {}
 
 func (x *FunctionText) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[279]
+	mi := &file_messages_api_proto_msgTypes[281]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23104,7 +23320,7 @@ func (x *FunctionText) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionText.ProtoReflect.Descriptor instead.
 func (*FunctionText) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{279}
+	return file_messages_api_proto_rawDescGZIP(), []int{281}
 }
 
 func (x *FunctionText) GetCode() string {
@@ -23138,7 +23354,7 @@ type ViewPlaces struct {
 
 func (x *ViewPlaces) Reset() {
 	*x = ViewPlaces{}
-	mi := &file_messages_api_proto_msgTypes[280]
+	mi := &file_messages_api_proto_msgTypes[282]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23150,7 +23366,7 @@ func (x *ViewPlaces) String() string {
 func (*ViewPlaces) ProtoMessage() {}
 
 func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[280]
+	mi := &file_messages_api_proto_msgTypes[282]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23163,7 +23379,7 @@ func (x *ViewPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlaces.ProtoReflect.Descriptor instead.
 func (*ViewPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{280}
+	return file_messages_api_proto_rawDescGZIP(), []int{282}
 }
 
 func (x *ViewPlaces) GetViews() []*ViewPlace {
@@ -23183,7 +23399,7 @@ type ViewPlace struct {
 
 func (x *ViewPlace) Reset() {
 	*x = ViewPlace{}
-	mi := &file_messages_api_proto_msgTypes[281]
+	mi := &file_messages_api_proto_msgTypes[283]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23195,7 +23411,7 @@ func (x *ViewPlace) String() string {
 func (*ViewPlace) ProtoMessage() {}
 
 func (x *ViewPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[281]
+	mi := &file_messages_api_proto_msgTypes[283]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23208,7 +23424,7 @@ func (x *ViewPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ViewPlace.ProtoReflect.Descriptor instead.
 func (*ViewPlace) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{281}
+	return file_messages_api_proto_rawDescGZIP(), []int{283}
 }
 
 func (x *ViewPlace) GetView() string {
@@ -23235,7 +23451,7 @@ type GetBlobUsageRequest struct {
 
 func (x *GetBlobUsageRequest) Reset() {
 	*x = GetBlobUsageRequest{}
-	mi := &file_messages_api_proto_msgTypes[282]
+	mi := &file_messages_api_proto_msgTypes[284]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23247,7 +23463,7 @@ func (x *GetBlobUsageRequest) String() string {
 func (*GetBlobUsageRequest) ProtoMessage() {}
 
 func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[282]
+	mi := &file_messages_api_proto_msgTypes[284]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23260,7 +23476,7 @@ func (x *GetBlobUsageRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBlobUsageRequest.ProtoReflect.Descriptor instead.
 func (*GetBlobUsageRequest) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{282}
+	return file_messages_api_proto_rawDescGZIP(), []int{284}
 }
 
 func (x *GetBlobUsageRequest) GetCheck() bool {
@@ -23301,7 +23517,7 @@ type BlobUsage struct {
 
 func (x *BlobUsage) Reset() {
 	*x = BlobUsage{}
-	mi := &file_messages_api_proto_msgTypes[283]
+	mi := &file_messages_api_proto_msgTypes[285]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23313,7 +23529,7 @@ func (x *BlobUsage) String() string {
 func (*BlobUsage) ProtoMessage() {}
 
 func (x *BlobUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[283]
+	mi := &file_messages_api_proto_msgTypes[285]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23326,7 +23542,7 @@ func (x *BlobUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobUsage.ProtoReflect.Descriptor instead.
 func (*BlobUsage) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{283}
+	return file_messages_api_proto_rawDescGZIP(), []int{285}
 }
 
 func (x *BlobUsage) GetBlobs() int64 {
@@ -23420,7 +23636,7 @@ type BlobShare struct {
 
 func (x *BlobShare) Reset() {
 	*x = BlobShare{}
-	mi := &file_messages_api_proto_msgTypes[284]
+	mi := &file_messages_api_proto_msgTypes[286]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23432,7 +23648,7 @@ func (x *BlobShare) String() string {
 func (*BlobShare) ProtoMessage() {}
 
 func (x *BlobShare) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_api_proto_msgTypes[284]
+	mi := &file_messages_api_proto_msgTypes[286]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23445,7 +23661,7 @@ func (x *BlobShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobShare.ProtoReflect.Descriptor instead.
 func (*BlobShare) Descriptor() ([]byte, []int) {
-	return file_messages_api_proto_rawDescGZIP(), []int{284}
+	return file_messages_api_proto_rawDescGZIP(), []int{286}
 }
 
 func (x *BlobShare) GetName() string {
@@ -23920,7 +24136,29 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\tR\x06offset\x12\x18\n" +
-	"\atimeout\x18\x04 \x01(\x03R\atimeout\"r\n" +
+	"\atimeout\x18\x04 \x01(\x03R\atimeout\"\xf8\x02\n" +
+	"\vLiveRequest\x12\x16\n" +
+	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x17\n" +
+	"\x04data\x18\x02 \x01(\tH\x00R\x04data\x88\x01\x01\x12\x1e\n" +
+	"\n" +
+	"positional\x18\x03 \x03(\tR\n" +
+	"positional\x125\n" +
+	"\x05named\x18\x04 \x03(\v2\x1f.flow.v1.LiveRequest.NamedEntryR\x05named\x12\x14\n" +
+	"\x05order\x18\x05 \x03(\tR\x05order\x12\x14\n" +
+	"\x05unset\x18\x06 \x03(\tR\x05unset\x12\x19\n" +
+	"\brun_tags\x18\a \x03(\tR\arunTags\x12%\n" +
+	"\x0eprotected_tags\x18\b \x03(\tR\rprotectedTags\x12\x16\n" +
+	"\x06cursor\x18\t \x01(\tR\x06cursor\x12\x18\n" +
+	"\atimeout\x18\n" +
+	" \x01(\x03R\atimeout\x1a8\n" +
+	"\n" +
+	"NamedEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\a\n" +
+	"\x05_data\"M\n" +
+	"\fLiveResponse\x12%\n" +
+	"\x04call\x18\x01 \x01(\v2\x11.flow.v1.CallInfoR\x04call\x12\x16\n" +
+	"\x06cursor\x18\x02 \x01(\tR\x06cursor\"r\n" +
 	"\x12WatchActorResponse\x12;\n" +
 	"\rnotifications\x18\x01 \x03(\v2\x15.flow.v1.NotificationR\rnotifications\x12\x1f\n" +
 	"\vnext_offset\x18\x02 \x01(\tR\n" +
@@ -23948,7 +24186,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\"\n" +
 	"\n" +
 	"expect_tag\x18\x03 \x01(\tH\x00R\texpectTag\x88\x01\x01B\r\n" +
-	"\v_expect_tag\"\x85\x03\n" +
+	"\v_expect_tag\"\xad\x03\n" +
 	"\tActorInfo\x12\x19\n" +
 	"\bactor_id\x18\x01 \x01(\tR\aactorId\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x12\n" +
@@ -23964,7 +24202,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04maps\x18\v \x03(\v2\x10.flow.v1.MapInfoR\x04maps\x12\x1f\n" +
 	"\vindex_value\x18\f \x01(\tR\n" +
 	"indexValue\x12\x1d\n" +
-	"\tpartition\x18\x8e\a \x01(\rR\tpartition\"\x9f\x01\n" +
+	"\tpartition\x18\x8e\a \x01(\rR\tpartition\x12&\n" +
+	"\x06visits\x18- \x03(\v2\x0e.flow.v1.VisitR\x06visits\"\x9f\x01\n" +
 	"\fReminderInfo\x12\x16\n" +
 	"\x06method\x18\x01 \x01(\tR\x06method\x12\x12\n" +
 	"\x04call\x18\x02 \x01(\tR\x04call\x12\x10\n" +
@@ -25083,7 +25322,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x12\x12\n" +
 	"\x04code\x18\x05 \x01(\bR\x04code\x12\x14\n" +
 	"\x05token\x18P \x01(\tR\x05token\x12\x17\n" +
-	"\x03key\x18\xe8\a \x01(\tB\x04\xa8\xb5\x18\x10R\x03key\"\xe5\x01\n" +
+	"\x03key\x18\xe8\a \x01(\tB\x04\xa8\xb5\x18\x10R\x03key\"\xe1\x02\n" +
 	"\x18CreateScopedTokenRequest\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x18\n" +
@@ -25092,7 +25331,10 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x04call\x18\x05 \x01(\tR\x04call\x12\x18\n" +
 	"\asubject\x18\x06 \x01(\tR\asubject\x12\x1a\n" +
 	"\blifetime\x18\a \x01(\x03R\blifetime\x12\x1e\n" +
-	"\ahistory\x18\b \x01(\bB\x04\xa8\xb5\x18\x10R\ahistory\"7\n" +
+	"\ahistory\x18\b \x01(\bB\x04\xa8\xb5\x18\x10R\ahistory\x12\x1a\n" +
+	"\x05visit\x18) \x01(\bB\x04\xa8\xb5\x18\x10R\x05visit\x12 \n" +
+	"\bpresence\x18* \x01(\bB\x04\xa8\xb5\x18\x10R\bpresence\x12<\n" +
+	"\ametrics\x18+ \x01(\v2\x1c.flow.v1.QueryMetricsRequestB\x04\xa8\xb5\x18\x10R\ametrics\"7\n" +
 	"\vScopedToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
 	"\x04ends\x18\x02 \x01(\x03R\x04ends\";\n" +
@@ -25556,13 +25798,14 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x06Limits\x12?\n" +
 	"\x04List\x12\x1a.flow.v1.ListLimitsRequest\x1a\x1b.flow.v1.ListLimitsResponse\x12:\n" +
 	"\x06Update\x12\x1b.flow.v1.UpdateLimitRequest\x1a\x13.flow.v1.LimitUsage\x12B\n" +
-	"\x05Prune\x12\x1b.flow.v1.PruneLimitsRequest\x1a\x1c.flow.v1.PruneLimitsResponse2\xee\x04\n" +
+	"\x05Prune\x12\x1b.flow.v1.PruneLimitsRequest\x1a\x1c.flow.v1.PruneLimitsResponse2\xa9\x05\n" +
 	"\x06Actors\x12?\n" +
 	"\x04List\x12\x1a.flow.v1.ListActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12?\n" +
 	"\x04Find\x12\x1a.flow.v1.FindActorsRequest\x1a\x1b.flow.v1.ListActorsResponse\x12K\n" +
 	"\fPruneIndexes\x12\x1c.flow.v1.PruneIndexesRequest\x1a\x1d.flow.v1.PruneIndexesResponse\x123\n" +
 	"\x03Get\x12\x18.flow.v1.GetActorRequest\x1a\x12.flow.v1.ActorInfo\x12.\n" +
-	"\x04Read\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x124\n" +
+	"\x04Read\x12\x13.flow.v1.RunRequest\x1a\x11.flow.v1.CallInfo\x129\n" +
+	"\x04Live\x12\x14.flow.v1.LiveRequest\x1a\x15.flow.v1.LiveResponse\"\x04\xb0\xb5\x18\x10\x124\n" +
 	"\aReadMap\x12\x17.flow.v1.ReadMapRequest\x1a\x10.flow.v1.MapPage\x12@\n" +
 	"\x05Watch\x12\x1a.flow.v1.WatchActorRequest\x1a\x1b.flow.v1.WatchActorResponse\x123\n" +
 	"\x03Set\x12\x18.flow.v1.SetActorRequest\x1a\x12.flow.v1.ActorInfo\x12H\n" +
@@ -25606,7 +25849,7 @@ func file_messages_api_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_api_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 299)
+var file_messages_api_proto_msgTypes = make([]protoimpl.MessageInfo, 302)
 var file_messages_api_proto_goTypes = []any{
 	(ErasureState)(0),                   // 0: flow.v1.ErasureState
 	(*GetEditionRequest)(nil),           // 1: flow.v1.GetEditionRequest
@@ -25672,298 +25915,302 @@ var file_messages_api_proto_goTypes = []any{
 	(*GetActorRequest)(nil),             // 61: flow.v1.GetActorRequest
 	(*ReadMapRequest)(nil),              // 62: flow.v1.ReadMapRequest
 	(*WatchActorRequest)(nil),           // 63: flow.v1.WatchActorRequest
-	(*WatchActorResponse)(nil),          // 64: flow.v1.WatchActorResponse
-	(*Notification)(nil),                // 65: flow.v1.Notification
-	(*SetActorRequest)(nil),             // 66: flow.v1.SetActorRequest
-	(*RewriteActorsRequest)(nil),        // 67: flow.v1.RewriteActorsRequest
-	(*RewriteActorsResponse)(nil),       // 68: flow.v1.RewriteActorsResponse
-	(*DeleteActorRequest)(nil),          // 69: flow.v1.DeleteActorRequest
-	(*ActorInfo)(nil),                   // 70: flow.v1.ActorInfo
-	(*ReminderInfo)(nil),                // 71: flow.v1.ReminderInfo
-	(*GetJournalRequest)(nil),           // 72: flow.v1.GetJournalRequest
-	(*UpgradeRequest)(nil),              // 73: flow.v1.UpgradeRequest
-	(*RewindRequest)(nil),               // 74: flow.v1.RewindRequest
-	(*RewindResponse)(nil),              // 75: flow.v1.RewindResponse
-	(*RepairCallsRequest)(nil),          // 76: flow.v1.RepairCallsRequest
-	(*RepairCallsResponse)(nil),         // 77: flow.v1.RepairCallsResponse
-	(*Journal)(nil),                     // 78: flow.v1.Journal
-	(*GetRecordingRequest)(nil),         // 79: flow.v1.GetRecordingRequest
-	(*Recording)(nil),                   // 80: flow.v1.Recording
-	(*GetRecordedProcessorRequest)(nil), // 81: flow.v1.GetRecordedProcessorRequest
-	(*RecordedProcessor)(nil),           // 82: flow.v1.RecordedProcessor
-	(*RecordedSocket)(nil),              // 83: flow.v1.RecordedSocket
-	(*ItemsRequest)(nil),                // 84: flow.v1.ItemsRequest
-	(*ItemsResponse)(nil),               // 85: flow.v1.ItemsResponse
-	(*Position)(nil),                    // 86: flow.v1.Position
-	(*RunRequest)(nil),                  // 87: flow.v1.RunRequest
-	(*SubmitResponse)(nil),              // 88: flow.v1.SubmitResponse
-	(*SubmitBatchRequest)(nil),          // 89: flow.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 90: flow.v1.SubmitBatchResponse
-	(*SendRequest)(nil),                 // 91: flow.v1.SendRequest
-	(*SendItem)(nil),                    // 92: flow.v1.SendItem
-	(*SendResponse)(nil),                // 93: flow.v1.SendResponse
-	(*SendResult)(nil),                  // 94: flow.v1.SendResult
-	(*WaitRequest)(nil),                 // 95: flow.v1.WaitRequest
-	(*WaitItem)(nil),                    // 96: flow.v1.WaitItem
-	(*WaitResponse)(nil),                // 97: flow.v1.WaitResponse
-	(*WaitResult)(nil),                  // 98: flow.v1.WaitResult
-	(*PublishRequest)(nil),              // 99: flow.v1.PublishRequest
-	(*PublishResponse)(nil),             // 100: flow.v1.PublishResponse
-	(*PublishedCall)(nil),               // 101: flow.v1.PublishedCall
-	(*StreamRequest)(nil),               // 102: flow.v1.StreamRequest
-	(*StreamResponse)(nil),              // 103: flow.v1.StreamResponse
-	(*Gate)(nil),                        // 104: flow.v1.Gate
-	(*GateInput)(nil),                   // 105: flow.v1.GateInput
-	(*ResultRequest)(nil),               // 106: flow.v1.ResultRequest
-	(*ResultsRequest)(nil),              // 107: flow.v1.ResultsRequest
-	(*ResultsResponse)(nil),             // 108: flow.v1.ResultsResponse
-	(*GetCallRequest)(nil),              // 109: flow.v1.GetCallRequest
-	(*CancelCallRequest)(nil),           // 110: flow.v1.CancelCallRequest
-	(*CancelCallsRequest)(nil),          // 111: flow.v1.CancelCallsRequest
-	(*CancelCallsResponse)(nil),         // 112: flow.v1.CancelCallsResponse
-	(*CancelledCall)(nil),               // 113: flow.v1.CancelledCall
-	(*RetryCallsRequest)(nil),           // 114: flow.v1.RetryCallsRequest
-	(*ResolveCallRequest)(nil),          // 115: flow.v1.ResolveCallRequest
-	(*EraseRequest)(nil),                // 116: flow.v1.EraseRequest
-	(*ListErasuresRequest)(nil),         // 117: flow.v1.ListErasuresRequest
-	(*ListErasuresResponse)(nil),        // 118: flow.v1.ListErasuresResponse
-	(*Erasure)(nil),                     // 119: flow.v1.Erasure
-	(*RetryCallsResponse)(nil),          // 120: flow.v1.RetryCallsResponse
-	(*RetriedCall)(nil),                 // 121: flow.v1.RetriedCall
-	(*CallInfo)(nil),                    // 122: flow.v1.CallInfo
-	(*ListDeadRequest)(nil),             // 123: flow.v1.ListDeadRequest
-	(*ListDeadResponse)(nil),            // 124: flow.v1.ListDeadResponse
-	(*DeadInfo)(nil),                    // 125: flow.v1.DeadInfo
-	(*GetDeadRequest)(nil),              // 126: flow.v1.GetDeadRequest
-	(*EditDeadRequest)(nil),             // 127: flow.v1.EditDeadRequest
-	(*PatchDeadRequest)(nil),            // 128: flow.v1.PatchDeadRequest
-	(*PatchDeadResponse)(nil),           // 129: flow.v1.PatchDeadResponse
-	(*PatchedDead)(nil),                 // 130: flow.v1.PatchedDead
-	(*RedriveDeadRequest)(nil),          // 131: flow.v1.RedriveDeadRequest
-	(*RedriveDeadResponse)(nil),         // 132: flow.v1.RedriveDeadResponse
-	(*Redriven)(nil),                    // 133: flow.v1.Redriven
-	(*DropDeadRequest)(nil),             // 134: flow.v1.DropDeadRequest
-	(*DropDeadResponse)(nil),            // 135: flow.v1.DropDeadResponse
-	(*ListCallsRequest)(nil),            // 136: flow.v1.ListCallsRequest
-	(*Sight)(nil),                       // 137: flow.v1.Sight
-	(*ListCallsResponse)(nil),           // 138: flow.v1.ListCallsResponse
-	(*FindCallsRequest)(nil),            // 139: flow.v1.FindCallsRequest
-	(*OutboxRow)(nil),                   // 140: flow.v1.OutboxRow
-	(*FindCallsResponse)(nil),           // 141: flow.v1.FindCallsResponse
-	(*ResolveRequest)(nil),              // 142: flow.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 143: flow.v1.ResolveResponse
-	(*CreateRequest)(nil),               // 144: flow.v1.CreateRequest
-	(*UpdateRequest)(nil),               // 145: flow.v1.UpdateRequest
-	(*DeleteRequest)(nil),               // 146: flow.v1.DeleteRequest
-	(*GetRequest)(nil),                  // 147: flow.v1.GetRequest
-	(*ObjectResponse)(nil),              // 148: flow.v1.ObjectResponse
-	(*VersionStatus)(nil),               // 149: flow.v1.VersionStatus
-	(*ListRequest)(nil),                 // 150: flow.v1.ListRequest
-	(*ListResponse)(nil),                // 151: flow.v1.ListResponse
-	(*CodeChange)(nil),                  // 152: flow.v1.CodeChange
-	(*ControlRequest)(nil),              // 153: flow.v1.ControlRequest
-	(*InspectRequest)(nil),              // 154: flow.v1.InspectRequest
-	(*InspectResponse)(nil),             // 155: flow.v1.InspectResponse
-	(*Project)(nil),                     // 156: flow.v1.Project
-	(*ListSchedulesRequest)(nil),        // 157: flow.v1.ListSchedulesRequest
-	(*ListSchedulesResponse)(nil),       // 158: flow.v1.ListSchedulesResponse
-	(*SetScheduleRequest)(nil),          // 159: flow.v1.SetScheduleRequest
-	(*PauseScheduleRequest)(nil),        // 160: flow.v1.PauseScheduleRequest
-	(*DeleteScheduleRequest)(nil),       // 161: flow.v1.DeleteScheduleRequest
-	(*BackfillScheduleRequest)(nil),     // 162: flow.v1.BackfillScheduleRequest
-	(*BackfillScheduleResponse)(nil),    // 163: flow.v1.BackfillScheduleResponse
-	(*ScheduleInfo)(nil),                // 164: flow.v1.ScheduleInfo
-	(*TopologyRequest)(nil),             // 165: flow.v1.TopologyRequest
-	(*TopologyResponse)(nil),            // 166: flow.v1.TopologyResponse
-	(*FlowSocket)(nil),                  // 167: flow.v1.FlowSocket
-	(*SocketFigures)(nil),               // 168: flow.v1.SocketFigures
-	(*FlowPlug)(nil),                    // 169: flow.v1.FlowPlug
-	(*GetNetworkRequest)(nil),           // 170: flow.v1.GetNetworkRequest
-	(*NetworkInfo)(nil),                 // 171: flow.v1.NetworkInfo
-	(*LocalProgram)(nil),                // 172: flow.v1.LocalProgram
-	(*ServerProblem)(nil),               // 173: flow.v1.ServerProblem
-	(*ForeignServer)(nil),               // 174: flow.v1.ForeignServer
-	(*DamagedServer)(nil),               // 175: flow.v1.DamagedServer
-	(*GroupInfo)(nil),                   // 176: flow.v1.GroupInfo
-	(*GroupLoad)(nil),                   // 177: flow.v1.GroupLoad
-	(*ExplainRequest)(nil),              // 178: flow.v1.ExplainRequest
-	(*Explanation)(nil),                 // 179: flow.v1.Explanation
-	(*ListenRequest)(nil),               // 180: flow.v1.ListenRequest
-	(*Notice)(nil),                      // 181: flow.v1.Notice
-	(*LogsRequest)(nil),                 // 182: flow.v1.LogsRequest
-	(*LogsResponse)(nil),                // 183: flow.v1.LogsResponse
-	(*AttemptLog)(nil),                  // 184: flow.v1.AttemptLog
-	(*LogMark)(nil),                     // 185: flow.v1.LogMark
-	(*FollowRequest)(nil),               // 186: flow.v1.FollowRequest
-	(*LogPiece)(nil),                    // 187: flow.v1.LogPiece
-	(*LogPlace)(nil),                    // 188: flow.v1.LogPlace
-	(*BackupRequest)(nil),               // 189: flow.v1.BackupRequest
-	(*BackupPiece)(nil),                 // 190: flow.v1.BackupPiece
-	(*ExportDataRequest)(nil),           // 191: flow.v1.ExportDataRequest
-	(*ExportPiece)(nil),                 // 192: flow.v1.ExportPiece
-	(*ExportedCall)(nil),                // 193: flow.v1.ExportedCall
-	(*ExportSummary)(nil),               // 194: flow.v1.ExportSummary
-	(*ImportRequest)(nil),               // 195: flow.v1.ImportRequest
-	(*ImportedActor)(nil),               // 196: flow.v1.ImportedActor
-	(*ImportResponse)(nil),              // 197: flow.v1.ImportResponse
-	(*BackupKeptRequest)(nil),           // 198: flow.v1.BackupKeptRequest
-	(*PauseRequest)(nil),                // 199: flow.v1.PauseRequest
-	(*ResumeRequest)(nil),               // 200: flow.v1.ResumeRequest
-	(*FinishUpgradeRequest)(nil),        // 201: flow.v1.FinishUpgradeRequest
-	(*LoginRequest)(nil),                // 202: flow.v1.LoginRequest
-	(*GetOIDCRequest)(nil),              // 203: flow.v1.GetOIDCRequest
-	(*GetOIDCResponse)(nil),             // 204: flow.v1.GetOIDCResponse
-	(*LoginOIDCRequest)(nil),            // 205: flow.v1.LoginOIDCRequest
-	(*Credential)(nil),                  // 206: flow.v1.Credential
-	(*WhoAmIRequest)(nil),               // 207: flow.v1.WhoAmIRequest
-	(*Identity)(nil),                    // 208: flow.v1.Identity
-	(*CanRequest)(nil),                  // 209: flow.v1.CanRequest
-	(*CanResponse)(nil),                 // 210: flow.v1.CanResponse
-	(*AddTokenRequest)(nil),             // 211: flow.v1.AddTokenRequest
-	(*CreateScopedTokenRequest)(nil),    // 212: flow.v1.CreateScopedTokenRequest
-	(*ScopedToken)(nil),                 // 213: flow.v1.ScopedToken
-	(*RevokeTokensRequest)(nil),         // 214: flow.v1.RevokeTokensRequest
-	(*RevokeTokensResponse)(nil),        // 215: flow.v1.RevokeTokensResponse
-	(*CheckClosingRequest)(nil),         // 216: flow.v1.CheckClosingRequest
-	(*CheckClosingResponse)(nil),        // 217: flow.v1.CheckClosingResponse
-	(*Visitor)(nil),                     // 218: flow.v1.Visitor
-	(*ClosingNote)(nil),                 // 219: flow.v1.ClosingNote
-	(*ListAuditRequest)(nil),            // 220: flow.v1.ListAuditRequest
-	(*ListAuditResponse)(nil),           // 221: flow.v1.ListAuditResponse
-	(*RotateRequest)(nil),               // 222: flow.v1.RotateRequest
-	(*RotateResponse)(nil),              // 223: flow.v1.RotateResponse
-	(*InviteRequest)(nil),               // 224: flow.v1.InviteRequest
-	(*Invitation)(nil),                  // 225: flow.v1.Invitation
-	(*JoinRequest)(nil),                 // 226: flow.v1.JoinRequest
-	(*JoinResponse)(nil),                // 227: flow.v1.JoinResponse
-	(*ListSlotsRequest)(nil),            // 228: flow.v1.ListSlotsRequest
-	(*ListSlotsResponse)(nil),           // 229: flow.v1.ListSlotsResponse
-	(*ListShardsRequest)(nil),           // 230: flow.v1.ListShardsRequest
-	(*ListShardsResponse)(nil),          // 231: flow.v1.ListShardsResponse
-	(*ShardInfo)(nil),                   // 232: flow.v1.ShardInfo
-	(*ClassShards)(nil),                 // 233: flow.v1.ClassShards
-	(*SocketShards)(nil),                // 234: flow.v1.SocketShards
-	(*NodeSlots)(nil),                   // 235: flow.v1.NodeSlots
-	(*SlotInfo)(nil),                    // 236: flow.v1.SlotInfo
-	(*StuckCall)(nil),                   // 237: flow.v1.StuckCall
-	(*GetHistoryRequest)(nil),           // 238: flow.v1.GetHistoryRequest
-	(*History)(nil),                     // 239: flow.v1.History
-	(*GetRatesRequest)(nil),             // 240: flow.v1.GetRatesRequest
-	(*NetworkRates)(nil),                // 241: flow.v1.NetworkRates
-	(*Minute)(nil),                      // 242: flow.v1.Minute
-	(*ExportRequest)(nil),               // 243: flow.v1.ExportRequest
-	(*ExportResponse)(nil),              // 244: flow.v1.ExportResponse
-	(*Seen)(nil),                        // 245: flow.v1.Seen
-	(*ComposeRequest)(nil),              // 246: flow.v1.ComposeRequest
-	(*ComposePlan)(nil),                 // 247: flow.v1.ComposePlan
-	(*ComposeChange)(nil),               // 248: flow.v1.ComposeChange
-	(*ComposeValue)(nil),                // 249: flow.v1.ComposeValue
-	(*SelectRequest)(nil),               // 250: flow.v1.SelectRequest
-	(*SelectResponse)(nil),              // 251: flow.v1.SelectResponse
-	(*DescribeRequest)(nil),             // 252: flow.v1.DescribeRequest
-	(*DescribeResponse)(nil),            // 253: flow.v1.DescribeResponse
-	(*TableInfo)(nil),                   // 254: flow.v1.TableInfo
-	(*ColumnInfo)(nil),                  // 255: flow.v1.ColumnInfo
-	(*Rates)(nil),                       // 256: flow.v1.Rates
-	(*SummarizeDeadRequest)(nil),        // 257: flow.v1.SummarizeDeadRequest
-	(*DeadSummary)(nil),                 // 258: flow.v1.DeadSummary
-	(*DeadGroup)(nil),                   // 259: flow.v1.DeadGroup
-	(*ListFlowsRequest)(nil),            // 260: flow.v1.ListFlowsRequest
-	(*ListFlowsResponse)(nil),           // 261: flow.v1.ListFlowsResponse
-	(*ConnectedFlow)(nil),               // 262: flow.v1.ConnectedFlow
-	(*PlaceRequest)(nil),                // 263: flow.v1.PlaceRequest
-	(*ListCommitsRequest)(nil),          // 264: flow.v1.ListCommitsRequest
-	(*ListCommitsResponse)(nil),         // 265: flow.v1.ListCommitsResponse
-	(*Commit)(nil),                      // 266: flow.v1.Commit
-	(*CommitFilesRequest)(nil),          // 267: flow.v1.CommitFilesRequest
-	(*CommitFilesResponse)(nil),         // 268: flow.v1.CommitFilesResponse
-	(*PrepareUploadRequest)(nil),        // 269: flow.v1.PrepareUploadRequest
-	(*PrepareUploadResponse)(nil),       // 270: flow.v1.PrepareUploadResponse
-	(*ReadRepositoryRequest)(nil),       // 271: flow.v1.ReadRepositoryRequest
-	(*ReadRepositoryResponse)(nil),      // 272: flow.v1.ReadRepositoryResponse
-	(*ListRepositoriesRequest)(nil),     // 273: flow.v1.ListRepositoriesRequest
-	(*ListRepositoriesResponse)(nil),    // 274: flow.v1.ListRepositoriesResponse
-	(*DeleteRepositoryRequest)(nil),     // 275: flow.v1.DeleteRepositoryRequest
-	(*DeleteRepositoryResponse)(nil),    // 276: flow.v1.DeleteRepositoryResponse
-	(*ListVersionsRequest)(nil),         // 277: flow.v1.ListVersionsRequest
-	(*ListVersionsResponse)(nil),        // 278: flow.v1.ListVersionsResponse
-	(*PreviewScheduleRequest)(nil),      // 279: flow.v1.PreviewScheduleRequest
-	(*FunctionText)(nil),                // 280: flow.v1.FunctionText
-	(*ViewPlaces)(nil),                  // 281: flow.v1.ViewPlaces
-	(*ViewPlace)(nil),                   // 282: flow.v1.ViewPlace
-	(*GetBlobUsageRequest)(nil),         // 283: flow.v1.GetBlobUsageRequest
-	(*BlobUsage)(nil),                   // 284: flow.v1.BlobUsage
-	(*BlobShare)(nil),                   // 285: flow.v1.BlobShare
-	nil,                                 // 286: flow.v1.GetEditionResponse.TablesEntry
-	nil,                                 // 287: flow.v1.EvaluateRequest.VariablesEntry
-	nil,                                 // 288: flow.v1.EvaluateResponse.VariablesEntry
-	nil,                                 // 289: flow.v1.PartInfo.CountsEntry
-	nil,                                 // 290: flow.v1.ProcessorDemand.DemandEntry
-	nil,                                 // 291: flow.v1.QueueDemand.DemandEntry
-	nil,                                 // 292: flow.v1.SchedulerDemand.DemandEntry
-	nil,                                 // 293: flow.v1.SchedulerDemand.CapacityEntry
-	nil,                                 // 294: flow.v1.RunRequest.NamedEntry
-	nil,                                 // 295: flow.v1.PatchDeadRequest.SetEntry
-	nil,                                 // 296: flow.v1.SetScheduleRequest.NamedEntry
-	nil,                                 // 297: flow.v1.SlotInfo.ResourcesEntry
-	nil,                                 // 298: flow.v1.ComposeRequest.UploadsEntry
-	nil,                                 // 299: flow.v1.Rates.SocketsEntry
-	(*DeclaredLimit)(nil),               // 300: flow.v1.DeclaredLimit
-	(*MapRange)(nil),                    // 301: flow.v1.MapRange
-	(*MapInfo)(nil),                     // 302: flow.v1.MapInfo
-	(*RewindPlan)(nil),                  // 303: flow.v1.RewindPlan
-	(*RepairedCall)(nil),                // 304: flow.v1.RepairedCall
-	(*Turn)(nil),                        // 305: flow.v1.Turn
-	(*TurnInput)(nil),                   // 306: flow.v1.TurnInput
-	(*Code)(nil),                        // 307: flow.v1.Code
-	(FunctionKind)(0),                   // 308: flow.v1.FunctionKind
-	(*StepPolicy)(nil),                  // 309: flow.v1.StepPolicy
-	(*ErrorInfo)(nil),                   // 310: flow.v1.ErrorInfo
-	(*Arrival)(nil),                     // 311: flow.v1.Arrival
-	(*Failure)(nil),                     // 312: flow.v1.Failure
-	(*Event)(nil),                       // 313: flow.v1.Event
-	(*Arguments)(nil),                   // 314: flow.v1.Arguments
-	(*Awaited)(nil),                     // 315: flow.v1.Awaited
-	(*Progress)(nil),                    // 316: flow.v1.Progress
-	(*Object)(nil),                      // 317: flow.v1.Object
-	(Kind)(0),                           // 318: flow.v1.Kind
-	(*CanaryCounts)(nil),                // 319: flow.v1.CanaryCounts
-	(*Processor)(nil),                   // 320: flow.v1.Processor
-	(*Function)(nil),                    // 321: flow.v1.Function
-	(*Point)(nil),                       // 322: flow.v1.Point
-	(*Subscription)(nil),                // 323: flow.v1.Subscription
-	(*BackupStatus)(nil),                // 324: flow.v1.BackupStatus
-	(*BuildProblem)(nil),                // 325: flow.v1.BuildProblem
-	(*SinkProgress)(nil),                // 326: flow.v1.SinkProgress
-	(*MapWrites)(nil),                   // 327: flow.v1.MapWrites
-	(*ImportResult)(nil),                // 328: flow.v1.ImportResult
-	(*Audited)(nil),                     // 329: flow.v1.Audited
-	(*SocketPlace)(nil),                 // 330: flow.v1.SocketPlace
-	(*SourceFile)(nil),                  // 331: flow.v1.SourceFile
-	(*StoredCommit)(nil),                // 332: flow.v1.StoredCommit
-	(*StoredRepository)(nil),            // 333: flow.v1.StoredRepository
-	(*MapPage)(nil),                     // 334: flow.v1.MapPage
+	(*LiveRequest)(nil),                 // 64: flow.v1.LiveRequest
+	(*LiveResponse)(nil),                // 65: flow.v1.LiveResponse
+	(*WatchActorResponse)(nil),          // 66: flow.v1.WatchActorResponse
+	(*Notification)(nil),                // 67: flow.v1.Notification
+	(*SetActorRequest)(nil),             // 68: flow.v1.SetActorRequest
+	(*RewriteActorsRequest)(nil),        // 69: flow.v1.RewriteActorsRequest
+	(*RewriteActorsResponse)(nil),       // 70: flow.v1.RewriteActorsResponse
+	(*DeleteActorRequest)(nil),          // 71: flow.v1.DeleteActorRequest
+	(*ActorInfo)(nil),                   // 72: flow.v1.ActorInfo
+	(*ReminderInfo)(nil),                // 73: flow.v1.ReminderInfo
+	(*GetJournalRequest)(nil),           // 74: flow.v1.GetJournalRequest
+	(*UpgradeRequest)(nil),              // 75: flow.v1.UpgradeRequest
+	(*RewindRequest)(nil),               // 76: flow.v1.RewindRequest
+	(*RewindResponse)(nil),              // 77: flow.v1.RewindResponse
+	(*RepairCallsRequest)(nil),          // 78: flow.v1.RepairCallsRequest
+	(*RepairCallsResponse)(nil),         // 79: flow.v1.RepairCallsResponse
+	(*Journal)(nil),                     // 80: flow.v1.Journal
+	(*GetRecordingRequest)(nil),         // 81: flow.v1.GetRecordingRequest
+	(*Recording)(nil),                   // 82: flow.v1.Recording
+	(*GetRecordedProcessorRequest)(nil), // 83: flow.v1.GetRecordedProcessorRequest
+	(*RecordedProcessor)(nil),           // 84: flow.v1.RecordedProcessor
+	(*RecordedSocket)(nil),              // 85: flow.v1.RecordedSocket
+	(*ItemsRequest)(nil),                // 86: flow.v1.ItemsRequest
+	(*ItemsResponse)(nil),               // 87: flow.v1.ItemsResponse
+	(*Position)(nil),                    // 88: flow.v1.Position
+	(*RunRequest)(nil),                  // 89: flow.v1.RunRequest
+	(*SubmitResponse)(nil),              // 90: flow.v1.SubmitResponse
+	(*SubmitBatchRequest)(nil),          // 91: flow.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 92: flow.v1.SubmitBatchResponse
+	(*SendRequest)(nil),                 // 93: flow.v1.SendRequest
+	(*SendItem)(nil),                    // 94: flow.v1.SendItem
+	(*SendResponse)(nil),                // 95: flow.v1.SendResponse
+	(*SendResult)(nil),                  // 96: flow.v1.SendResult
+	(*WaitRequest)(nil),                 // 97: flow.v1.WaitRequest
+	(*WaitItem)(nil),                    // 98: flow.v1.WaitItem
+	(*WaitResponse)(nil),                // 99: flow.v1.WaitResponse
+	(*WaitResult)(nil),                  // 100: flow.v1.WaitResult
+	(*PublishRequest)(nil),              // 101: flow.v1.PublishRequest
+	(*PublishResponse)(nil),             // 102: flow.v1.PublishResponse
+	(*PublishedCall)(nil),               // 103: flow.v1.PublishedCall
+	(*StreamRequest)(nil),               // 104: flow.v1.StreamRequest
+	(*StreamResponse)(nil),              // 105: flow.v1.StreamResponse
+	(*Gate)(nil),                        // 106: flow.v1.Gate
+	(*GateInput)(nil),                   // 107: flow.v1.GateInput
+	(*ResultRequest)(nil),               // 108: flow.v1.ResultRequest
+	(*ResultsRequest)(nil),              // 109: flow.v1.ResultsRequest
+	(*ResultsResponse)(nil),             // 110: flow.v1.ResultsResponse
+	(*GetCallRequest)(nil),              // 111: flow.v1.GetCallRequest
+	(*CancelCallRequest)(nil),           // 112: flow.v1.CancelCallRequest
+	(*CancelCallsRequest)(nil),          // 113: flow.v1.CancelCallsRequest
+	(*CancelCallsResponse)(nil),         // 114: flow.v1.CancelCallsResponse
+	(*CancelledCall)(nil),               // 115: flow.v1.CancelledCall
+	(*RetryCallsRequest)(nil),           // 116: flow.v1.RetryCallsRequest
+	(*ResolveCallRequest)(nil),          // 117: flow.v1.ResolveCallRequest
+	(*EraseRequest)(nil),                // 118: flow.v1.EraseRequest
+	(*ListErasuresRequest)(nil),         // 119: flow.v1.ListErasuresRequest
+	(*ListErasuresResponse)(nil),        // 120: flow.v1.ListErasuresResponse
+	(*Erasure)(nil),                     // 121: flow.v1.Erasure
+	(*RetryCallsResponse)(nil),          // 122: flow.v1.RetryCallsResponse
+	(*RetriedCall)(nil),                 // 123: flow.v1.RetriedCall
+	(*CallInfo)(nil),                    // 124: flow.v1.CallInfo
+	(*ListDeadRequest)(nil),             // 125: flow.v1.ListDeadRequest
+	(*ListDeadResponse)(nil),            // 126: flow.v1.ListDeadResponse
+	(*DeadInfo)(nil),                    // 127: flow.v1.DeadInfo
+	(*GetDeadRequest)(nil),              // 128: flow.v1.GetDeadRequest
+	(*EditDeadRequest)(nil),             // 129: flow.v1.EditDeadRequest
+	(*PatchDeadRequest)(nil),            // 130: flow.v1.PatchDeadRequest
+	(*PatchDeadResponse)(nil),           // 131: flow.v1.PatchDeadResponse
+	(*PatchedDead)(nil),                 // 132: flow.v1.PatchedDead
+	(*RedriveDeadRequest)(nil),          // 133: flow.v1.RedriveDeadRequest
+	(*RedriveDeadResponse)(nil),         // 134: flow.v1.RedriveDeadResponse
+	(*Redriven)(nil),                    // 135: flow.v1.Redriven
+	(*DropDeadRequest)(nil),             // 136: flow.v1.DropDeadRequest
+	(*DropDeadResponse)(nil),            // 137: flow.v1.DropDeadResponse
+	(*ListCallsRequest)(nil),            // 138: flow.v1.ListCallsRequest
+	(*Sight)(nil),                       // 139: flow.v1.Sight
+	(*ListCallsResponse)(nil),           // 140: flow.v1.ListCallsResponse
+	(*FindCallsRequest)(nil),            // 141: flow.v1.FindCallsRequest
+	(*OutboxRow)(nil),                   // 142: flow.v1.OutboxRow
+	(*FindCallsResponse)(nil),           // 143: flow.v1.FindCallsResponse
+	(*ResolveRequest)(nil),              // 144: flow.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 145: flow.v1.ResolveResponse
+	(*CreateRequest)(nil),               // 146: flow.v1.CreateRequest
+	(*UpdateRequest)(nil),               // 147: flow.v1.UpdateRequest
+	(*DeleteRequest)(nil),               // 148: flow.v1.DeleteRequest
+	(*GetRequest)(nil),                  // 149: flow.v1.GetRequest
+	(*ObjectResponse)(nil),              // 150: flow.v1.ObjectResponse
+	(*VersionStatus)(nil),               // 151: flow.v1.VersionStatus
+	(*ListRequest)(nil),                 // 152: flow.v1.ListRequest
+	(*ListResponse)(nil),                // 153: flow.v1.ListResponse
+	(*CodeChange)(nil),                  // 154: flow.v1.CodeChange
+	(*ControlRequest)(nil),              // 155: flow.v1.ControlRequest
+	(*InspectRequest)(nil),              // 156: flow.v1.InspectRequest
+	(*InspectResponse)(nil),             // 157: flow.v1.InspectResponse
+	(*Project)(nil),                     // 158: flow.v1.Project
+	(*ListSchedulesRequest)(nil),        // 159: flow.v1.ListSchedulesRequest
+	(*ListSchedulesResponse)(nil),       // 160: flow.v1.ListSchedulesResponse
+	(*SetScheduleRequest)(nil),          // 161: flow.v1.SetScheduleRequest
+	(*PauseScheduleRequest)(nil),        // 162: flow.v1.PauseScheduleRequest
+	(*DeleteScheduleRequest)(nil),       // 163: flow.v1.DeleteScheduleRequest
+	(*BackfillScheduleRequest)(nil),     // 164: flow.v1.BackfillScheduleRequest
+	(*BackfillScheduleResponse)(nil),    // 165: flow.v1.BackfillScheduleResponse
+	(*ScheduleInfo)(nil),                // 166: flow.v1.ScheduleInfo
+	(*TopologyRequest)(nil),             // 167: flow.v1.TopologyRequest
+	(*TopologyResponse)(nil),            // 168: flow.v1.TopologyResponse
+	(*FlowSocket)(nil),                  // 169: flow.v1.FlowSocket
+	(*SocketFigures)(nil),               // 170: flow.v1.SocketFigures
+	(*FlowPlug)(nil),                    // 171: flow.v1.FlowPlug
+	(*GetNetworkRequest)(nil),           // 172: flow.v1.GetNetworkRequest
+	(*NetworkInfo)(nil),                 // 173: flow.v1.NetworkInfo
+	(*LocalProgram)(nil),                // 174: flow.v1.LocalProgram
+	(*ServerProblem)(nil),               // 175: flow.v1.ServerProblem
+	(*ForeignServer)(nil),               // 176: flow.v1.ForeignServer
+	(*DamagedServer)(nil),               // 177: flow.v1.DamagedServer
+	(*GroupInfo)(nil),                   // 178: flow.v1.GroupInfo
+	(*GroupLoad)(nil),                   // 179: flow.v1.GroupLoad
+	(*ExplainRequest)(nil),              // 180: flow.v1.ExplainRequest
+	(*Explanation)(nil),                 // 181: flow.v1.Explanation
+	(*ListenRequest)(nil),               // 182: flow.v1.ListenRequest
+	(*Notice)(nil),                      // 183: flow.v1.Notice
+	(*LogsRequest)(nil),                 // 184: flow.v1.LogsRequest
+	(*LogsResponse)(nil),                // 185: flow.v1.LogsResponse
+	(*AttemptLog)(nil),                  // 186: flow.v1.AttemptLog
+	(*LogMark)(nil),                     // 187: flow.v1.LogMark
+	(*FollowRequest)(nil),               // 188: flow.v1.FollowRequest
+	(*LogPiece)(nil),                    // 189: flow.v1.LogPiece
+	(*LogPlace)(nil),                    // 190: flow.v1.LogPlace
+	(*BackupRequest)(nil),               // 191: flow.v1.BackupRequest
+	(*BackupPiece)(nil),                 // 192: flow.v1.BackupPiece
+	(*ExportDataRequest)(nil),           // 193: flow.v1.ExportDataRequest
+	(*ExportPiece)(nil),                 // 194: flow.v1.ExportPiece
+	(*ExportedCall)(nil),                // 195: flow.v1.ExportedCall
+	(*ExportSummary)(nil),               // 196: flow.v1.ExportSummary
+	(*ImportRequest)(nil),               // 197: flow.v1.ImportRequest
+	(*ImportedActor)(nil),               // 198: flow.v1.ImportedActor
+	(*ImportResponse)(nil),              // 199: flow.v1.ImportResponse
+	(*BackupKeptRequest)(nil),           // 200: flow.v1.BackupKeptRequest
+	(*PauseRequest)(nil),                // 201: flow.v1.PauseRequest
+	(*ResumeRequest)(nil),               // 202: flow.v1.ResumeRequest
+	(*FinishUpgradeRequest)(nil),        // 203: flow.v1.FinishUpgradeRequest
+	(*LoginRequest)(nil),                // 204: flow.v1.LoginRequest
+	(*GetOIDCRequest)(nil),              // 205: flow.v1.GetOIDCRequest
+	(*GetOIDCResponse)(nil),             // 206: flow.v1.GetOIDCResponse
+	(*LoginOIDCRequest)(nil),            // 207: flow.v1.LoginOIDCRequest
+	(*Credential)(nil),                  // 208: flow.v1.Credential
+	(*WhoAmIRequest)(nil),               // 209: flow.v1.WhoAmIRequest
+	(*Identity)(nil),                    // 210: flow.v1.Identity
+	(*CanRequest)(nil),                  // 211: flow.v1.CanRequest
+	(*CanResponse)(nil),                 // 212: flow.v1.CanResponse
+	(*AddTokenRequest)(nil),             // 213: flow.v1.AddTokenRequest
+	(*CreateScopedTokenRequest)(nil),    // 214: flow.v1.CreateScopedTokenRequest
+	(*ScopedToken)(nil),                 // 215: flow.v1.ScopedToken
+	(*RevokeTokensRequest)(nil),         // 216: flow.v1.RevokeTokensRequest
+	(*RevokeTokensResponse)(nil),        // 217: flow.v1.RevokeTokensResponse
+	(*CheckClosingRequest)(nil),         // 218: flow.v1.CheckClosingRequest
+	(*CheckClosingResponse)(nil),        // 219: flow.v1.CheckClosingResponse
+	(*Visitor)(nil),                     // 220: flow.v1.Visitor
+	(*ClosingNote)(nil),                 // 221: flow.v1.ClosingNote
+	(*ListAuditRequest)(nil),            // 222: flow.v1.ListAuditRequest
+	(*ListAuditResponse)(nil),           // 223: flow.v1.ListAuditResponse
+	(*RotateRequest)(nil),               // 224: flow.v1.RotateRequest
+	(*RotateResponse)(nil),              // 225: flow.v1.RotateResponse
+	(*InviteRequest)(nil),               // 226: flow.v1.InviteRequest
+	(*Invitation)(nil),                  // 227: flow.v1.Invitation
+	(*JoinRequest)(nil),                 // 228: flow.v1.JoinRequest
+	(*JoinResponse)(nil),                // 229: flow.v1.JoinResponse
+	(*ListSlotsRequest)(nil),            // 230: flow.v1.ListSlotsRequest
+	(*ListSlotsResponse)(nil),           // 231: flow.v1.ListSlotsResponse
+	(*ListShardsRequest)(nil),           // 232: flow.v1.ListShardsRequest
+	(*ListShardsResponse)(nil),          // 233: flow.v1.ListShardsResponse
+	(*ShardInfo)(nil),                   // 234: flow.v1.ShardInfo
+	(*ClassShards)(nil),                 // 235: flow.v1.ClassShards
+	(*SocketShards)(nil),                // 236: flow.v1.SocketShards
+	(*NodeSlots)(nil),                   // 237: flow.v1.NodeSlots
+	(*SlotInfo)(nil),                    // 238: flow.v1.SlotInfo
+	(*StuckCall)(nil),                   // 239: flow.v1.StuckCall
+	(*GetHistoryRequest)(nil),           // 240: flow.v1.GetHistoryRequest
+	(*History)(nil),                     // 241: flow.v1.History
+	(*GetRatesRequest)(nil),             // 242: flow.v1.GetRatesRequest
+	(*NetworkRates)(nil),                // 243: flow.v1.NetworkRates
+	(*Minute)(nil),                      // 244: flow.v1.Minute
+	(*ExportRequest)(nil),               // 245: flow.v1.ExportRequest
+	(*ExportResponse)(nil),              // 246: flow.v1.ExportResponse
+	(*Seen)(nil),                        // 247: flow.v1.Seen
+	(*ComposeRequest)(nil),              // 248: flow.v1.ComposeRequest
+	(*ComposePlan)(nil),                 // 249: flow.v1.ComposePlan
+	(*ComposeChange)(nil),               // 250: flow.v1.ComposeChange
+	(*ComposeValue)(nil),                // 251: flow.v1.ComposeValue
+	(*SelectRequest)(nil),               // 252: flow.v1.SelectRequest
+	(*SelectResponse)(nil),              // 253: flow.v1.SelectResponse
+	(*DescribeRequest)(nil),             // 254: flow.v1.DescribeRequest
+	(*DescribeResponse)(nil),            // 255: flow.v1.DescribeResponse
+	(*TableInfo)(nil),                   // 256: flow.v1.TableInfo
+	(*ColumnInfo)(nil),                  // 257: flow.v1.ColumnInfo
+	(*Rates)(nil),                       // 258: flow.v1.Rates
+	(*SummarizeDeadRequest)(nil),        // 259: flow.v1.SummarizeDeadRequest
+	(*DeadSummary)(nil),                 // 260: flow.v1.DeadSummary
+	(*DeadGroup)(nil),                   // 261: flow.v1.DeadGroup
+	(*ListFlowsRequest)(nil),            // 262: flow.v1.ListFlowsRequest
+	(*ListFlowsResponse)(nil),           // 263: flow.v1.ListFlowsResponse
+	(*ConnectedFlow)(nil),               // 264: flow.v1.ConnectedFlow
+	(*PlaceRequest)(nil),                // 265: flow.v1.PlaceRequest
+	(*ListCommitsRequest)(nil),          // 266: flow.v1.ListCommitsRequest
+	(*ListCommitsResponse)(nil),         // 267: flow.v1.ListCommitsResponse
+	(*Commit)(nil),                      // 268: flow.v1.Commit
+	(*CommitFilesRequest)(nil),          // 269: flow.v1.CommitFilesRequest
+	(*CommitFilesResponse)(nil),         // 270: flow.v1.CommitFilesResponse
+	(*PrepareUploadRequest)(nil),        // 271: flow.v1.PrepareUploadRequest
+	(*PrepareUploadResponse)(nil),       // 272: flow.v1.PrepareUploadResponse
+	(*ReadRepositoryRequest)(nil),       // 273: flow.v1.ReadRepositoryRequest
+	(*ReadRepositoryResponse)(nil),      // 274: flow.v1.ReadRepositoryResponse
+	(*ListRepositoriesRequest)(nil),     // 275: flow.v1.ListRepositoriesRequest
+	(*ListRepositoriesResponse)(nil),    // 276: flow.v1.ListRepositoriesResponse
+	(*DeleteRepositoryRequest)(nil),     // 277: flow.v1.DeleteRepositoryRequest
+	(*DeleteRepositoryResponse)(nil),    // 278: flow.v1.DeleteRepositoryResponse
+	(*ListVersionsRequest)(nil),         // 279: flow.v1.ListVersionsRequest
+	(*ListVersionsResponse)(nil),        // 280: flow.v1.ListVersionsResponse
+	(*PreviewScheduleRequest)(nil),      // 281: flow.v1.PreviewScheduleRequest
+	(*FunctionText)(nil),                // 282: flow.v1.FunctionText
+	(*ViewPlaces)(nil),                  // 283: flow.v1.ViewPlaces
+	(*ViewPlace)(nil),                   // 284: flow.v1.ViewPlace
+	(*GetBlobUsageRequest)(nil),         // 285: flow.v1.GetBlobUsageRequest
+	(*BlobUsage)(nil),                   // 286: flow.v1.BlobUsage
+	(*BlobShare)(nil),                   // 287: flow.v1.BlobShare
+	nil,                                 // 288: flow.v1.GetEditionResponse.TablesEntry
+	nil,                                 // 289: flow.v1.EvaluateRequest.VariablesEntry
+	nil,                                 // 290: flow.v1.EvaluateResponse.VariablesEntry
+	nil,                                 // 291: flow.v1.PartInfo.CountsEntry
+	nil,                                 // 292: flow.v1.ProcessorDemand.DemandEntry
+	nil,                                 // 293: flow.v1.QueueDemand.DemandEntry
+	nil,                                 // 294: flow.v1.SchedulerDemand.DemandEntry
+	nil,                                 // 295: flow.v1.SchedulerDemand.CapacityEntry
+	nil,                                 // 296: flow.v1.LiveRequest.NamedEntry
+	nil,                                 // 297: flow.v1.RunRequest.NamedEntry
+	nil,                                 // 298: flow.v1.PatchDeadRequest.SetEntry
+	nil,                                 // 299: flow.v1.SetScheduleRequest.NamedEntry
+	nil,                                 // 300: flow.v1.SlotInfo.ResourcesEntry
+	nil,                                 // 301: flow.v1.ComposeRequest.UploadsEntry
+	nil,                                 // 302: flow.v1.Rates.SocketsEntry
+	(*DeclaredLimit)(nil),               // 303: flow.v1.DeclaredLimit
+	(*MapRange)(nil),                    // 304: flow.v1.MapRange
+	(*MapInfo)(nil),                     // 305: flow.v1.MapInfo
+	(*Visit)(nil),                       // 306: flow.v1.Visit
+	(*RewindPlan)(nil),                  // 307: flow.v1.RewindPlan
+	(*RepairedCall)(nil),                // 308: flow.v1.RepairedCall
+	(*Turn)(nil),                        // 309: flow.v1.Turn
+	(*TurnInput)(nil),                   // 310: flow.v1.TurnInput
+	(*Code)(nil),                        // 311: flow.v1.Code
+	(FunctionKind)(0),                   // 312: flow.v1.FunctionKind
+	(*StepPolicy)(nil),                  // 313: flow.v1.StepPolicy
+	(*ErrorInfo)(nil),                   // 314: flow.v1.ErrorInfo
+	(*Arrival)(nil),                     // 315: flow.v1.Arrival
+	(*Failure)(nil),                     // 316: flow.v1.Failure
+	(*Event)(nil),                       // 317: flow.v1.Event
+	(*Arguments)(nil),                   // 318: flow.v1.Arguments
+	(*Awaited)(nil),                     // 319: flow.v1.Awaited
+	(*Progress)(nil),                    // 320: flow.v1.Progress
+	(*Object)(nil),                      // 321: flow.v1.Object
+	(Kind)(0),                           // 322: flow.v1.Kind
+	(*CanaryCounts)(nil),                // 323: flow.v1.CanaryCounts
+	(*Processor)(nil),                   // 324: flow.v1.Processor
+	(*Function)(nil),                    // 325: flow.v1.Function
+	(*Point)(nil),                       // 326: flow.v1.Point
+	(*Subscription)(nil),                // 327: flow.v1.Subscription
+	(*BackupStatus)(nil),                // 328: flow.v1.BackupStatus
+	(*BuildProblem)(nil),                // 329: flow.v1.BuildProblem
+	(*SinkProgress)(nil),                // 330: flow.v1.SinkProgress
+	(*MapWrites)(nil),                   // 331: flow.v1.MapWrites
+	(*ImportResult)(nil),                // 332: flow.v1.ImportResult
+	(*Audited)(nil),                     // 333: flow.v1.Audited
+	(*SocketPlace)(nil),                 // 334: flow.v1.SocketPlace
+	(*SourceFile)(nil),                  // 335: flow.v1.SourceFile
+	(*StoredCommit)(nil),                // 336: flow.v1.StoredCommit
+	(*StoredRepository)(nil),            // 337: flow.v1.StoredRepository
+	(*MapPage)(nil),                     // 338: flow.v1.MapPage
 }
 var file_messages_api_proto_depIdxs = []int32{
-	286, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
-	287, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
-	288, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
-	122, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
+	288, // 0: flow.v1.GetEditionResponse.tables:type_name -> flow.v1.GetEditionResponse.TablesEntry
+	289, // 1: flow.v1.EvaluateRequest.variables:type_name -> flow.v1.EvaluateRequest.VariablesEntry
+	290, // 2: flow.v1.EvaluateResponse.variables:type_name -> flow.v1.EvaluateResponse.VariablesEntry
+	124, // 3: flow.v1.WorkflowInfo.call:type_name -> flow.v1.CallInfo
 	11,  // 4: flow.v1.WorkflowInfo.parts:type_name -> flow.v1.PartInfo
 	11,  // 5: flow.v1.WorkflowInfo.steps:type_name -> flow.v1.PartInfo
-	289, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
+	291, // 6: flow.v1.PartInfo.counts:type_name -> flow.v1.PartInfo.CountsEntry
 	16,  // 7: flow.v1.MembersResponse.members:type_name -> flow.v1.ListMember
-	86,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
-	86,  // 9: flow.v1.ListAnswersRequest.after:type_name -> flow.v1.Position
+	88,  // 8: flow.v1.AnswerSocketResponse.position:type_name -> flow.v1.Position
+	88,  // 9: flow.v1.ListAnswersRequest.after:type_name -> flow.v1.Position
 	24,  // 10: flow.v1.ListAnswersResponse.answers:type_name -> flow.v1.StoredAnswer
-	122, // 11: flow.v1.ListAnswersResponse.waiting:type_name -> flow.v1.CallInfo
+	124, // 11: flow.v1.ListAnswersResponse.waiting:type_name -> flow.v1.CallInfo
 	27,  // 12: flow.v1.DemandReport.processors:type_name -> flow.v1.ProcessorDemand
 	29,  // 13: flow.v1.DemandReport.schedulers:type_name -> flow.v1.SchedulerDemand
-	290, // 14: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
+	292, // 14: flow.v1.ProcessorDemand.demand:type_name -> flow.v1.ProcessorDemand.DemandEntry
 	28,  // 15: flow.v1.ProcessorDemand.queues:type_name -> flow.v1.QueueDemand
-	291, // 16: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
-	292, // 17: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
-	293, // 18: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
+	293, // 16: flow.v1.QueueDemand.demand:type_name -> flow.v1.QueueDemand.DemandEntry
+	294, // 17: flow.v1.SchedulerDemand.demand:type_name -> flow.v1.SchedulerDemand.DemandEntry
+	295, // 18: flow.v1.SchedulerDemand.capacity:type_name -> flow.v1.SchedulerDemand.CapacityEntry
 	32,  // 19: flow.v1.MetricsReport.series:type_name -> flow.v1.MetricSeries
 	34,  // 20: flow.v1.MetricSeries.points:type_name -> flow.v1.MetricPoint
 	34,  // 21: flow.v1.MetricSeries.summary:type_name -> flow.v1.MetricPoint
@@ -25977,451 +26224,457 @@ var file_messages_api_proto_depIdxs = []int32{
 	38,  // 29: flow.v1.HealthReport.unserved:type_name -> flow.v1.UnservedQueue
 	43,  // 30: flow.v1.ListLimitsResponse.limits:type_name -> flow.v1.SharedLimit
 	44,  // 31: flow.v1.ListLimitsResponse.keys:type_name -> flow.v1.LimitKey
-	300, // 32: flow.v1.SharedLimit.declared:type_name -> flow.v1.DeclaredLimit
+	303, // 32: flow.v1.SharedLimit.declared:type_name -> flow.v1.DeclaredLimit
 	45,  // 33: flow.v1.SharedLimit.usage:type_name -> flow.v1.LimitUsage
 	45,  // 34: flow.v1.LimitKey.usage:type_name -> flow.v1.LimitUsage
 	46,  // 35: flow.v1.LimitUsage.functions:type_name -> flow.v1.LimitFunction
 	52,  // 36: flow.v1.ListMailboxesResponse.mailboxes:type_name -> flow.v1.Mailbox
-	70,  // 37: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
+	72,  // 37: flow.v1.ListActorsResponse.actors:type_name -> flow.v1.ActorInfo
 	56,  // 38: flow.v1.ListActorsResponse.indexes:type_name -> flow.v1.IndexInfo
 	57,  // 39: flow.v1.FindActorsRequest.where:type_name -> flow.v1.ActorFilter
-	301, // 40: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
-	65,  // 41: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
-	52,  // 42: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
-	71,  // 43: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
-	302, // 44: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
-	303, // 45: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
-	78,  // 46: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
-	304, // 47: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
-	122, // 48: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
-	305, // 49: flow.v1.Journal.turns:type_name -> flow.v1.Turn
-	306, // 50: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
-	306, // 51: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
-	303, // 52: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
-	122, // 53: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
-	307, // 54: flow.v1.Recording.code:type_name -> flow.v1.Code
-	305, // 55: flow.v1.Recording.turns:type_name -> flow.v1.Turn
-	305, // 56: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
-	307, // 57: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
-	83,  // 58: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
-	308, // 59: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
-	294, // 60: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
-	309, // 61: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
-	86,  // 62: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
-	309, // 63: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
-	86,  // 64: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
-	92,  // 65: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
-	87,  // 66: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
-	89,  // 67: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
-	94,  // 68: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
-	310, // 69: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
-	86,  // 70: flow.v1.SendResult.position:type_name -> flow.v1.Position
-	96,  // 71: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
-	98,  // 72: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
-	122, // 73: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
-	310, // 74: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
-	101, // 75: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
-	86,  // 76: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
-	87,  // 77: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
-	102, // 78: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
-	122, // 79: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
-	310, // 80: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
-	103, // 81: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
-	105, // 82: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
-	311, // 83: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
-	122, // 84: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
-	86,  // 85: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
-	113, // 86: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
-	310, // 87: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
-	57,  // 88: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
-	119, // 89: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
-	0,   // 90: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
-	121, // 91: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
-	310, // 92: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
-	312, // 93: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
-	313, // 94: flow.v1.CallInfo.events:type_name -> flow.v1.Event
-	314, // 95: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
-	86,  // 96: flow.v1.CallInfo.position:type_name -> flow.v1.Position
-	315, // 97: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
-	316, // 98: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
-	308, // 99: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
-	312, // 100: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
-	309, // 101: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
-	125, // 102: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
-	122, // 103: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
-	295, // 104: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
-	130, // 105: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
-	310, // 106: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
-	133, // 107: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
-	310, // 108: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
-	86,  // 109: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
-	137, // 110: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
-	122, // 111: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
-	86,  // 112: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
-	140, // 113: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
-	87,  // 114: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
-	122, // 115: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
-	122, // 116: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
-	317, // 117: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
-	318, // 118: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
-	317, // 119: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
-	318, // 120: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
-	318, // 121: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
-	86,  // 122: flow.v1.GetRequest.after:type_name -> flow.v1.Position
-	317, // 123: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
-	86,  // 124: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
-	317, // 125: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
-	317, // 126: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
-	104, // 127: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
-	319, // 128: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
-	149, // 129: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
-	152, // 130: flow.v1.ObjectResponse.code_changes:type_name -> flow.v1.CodeChange
-	318, // 131: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
-	86,  // 132: flow.v1.ListRequest.after:type_name -> flow.v1.Position
-	317, // 133: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
-	86,  // 134: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
-	152, // 135: flow.v1.ListResponse.code_changes:type_name -> flow.v1.CodeChange
-	320, // 136: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
-	317, // 137: flow.v1.InspectRequest.sockets:type_name -> flow.v1.Object
-	321, // 138: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
-	156, // 139: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
-	164, // 140: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
-	296, // 141: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
-	167, // 142: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
-	169, // 143: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
-	168, // 144: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
-	179, // 145: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
-	105, // 146: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
-	322, // 147: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
-	323, // 148: flow.v1.FlowSocket.subscriptions:type_name -> flow.v1.Subscription
-	317, // 149: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
-	176, // 150: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
-	324, // 151: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
-	325, // 152: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
-	174, // 153: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
-	175, // 154: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
-	173, // 155: flow.v1.NetworkInfo.server_problems:type_name -> flow.v1.ServerProblem
-	172, // 156: flow.v1.NetworkInfo.outdated_programs:type_name -> flow.v1.LocalProgram
-	177, // 157: flow.v1.GroupInfo.load:type_name -> flow.v1.GroupLoad
-	326, // 158: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
-	45,  // 159: flow.v1.Explanation.limit_usage:type_name -> flow.v1.LimitUsage
-	122, // 160: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
-	184, // 161: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
-	185, // 162: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
-	188, // 163: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
-	188, // 164: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
-	122, // 165: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
-	185, // 166: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
-	86,  // 167: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
-	57,  // 168: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
-	193, // 169: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
-	194, // 170: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
-	122, // 171: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
-	184, // 172: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
-	78,  // 173: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
-	196, // 174: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
-	71,  // 175: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
-	327, // 176: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
-	328, // 177: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
-	218, // 178: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
-	219, // 179: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
-	219, // 180: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
-	318, // 181: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
-	329, // 182: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
-	235, // 183: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
-	317, // 184: flow.v1.ListShardsRequest.object:type_name -> flow.v1.Object
-	232, // 185: flow.v1.ListShardsResponse.shards:type_name -> flow.v1.ShardInfo
-	234, // 186: flow.v1.ListShardsResponse.sockets:type_name -> flow.v1.SocketShards
-	233, // 187: flow.v1.ListShardsResponse.classes:type_name -> flow.v1.ClassShards
-	233, // 188: flow.v1.ListShardsResponse.keyed_sockets:type_name -> flow.v1.ClassShards
-	177, // 189: flow.v1.ShardInfo.load:type_name -> flow.v1.GroupLoad
-	236, // 190: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
-	297, // 191: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
-	237, // 192: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
-	242, // 193: flow.v1.History.minutes:type_name -> flow.v1.Minute
-	256, // 194: flow.v1.History.rates:type_name -> flow.v1.Rates
-	245, // 195: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
-	86,  // 196: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
-	318, // 197: flow.v1.Seen.kind:type_name -> flow.v1.Kind
-	245, // 198: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
-	298, // 199: flow.v1.ComposeRequest.uploads:type_name -> flow.v1.ComposeRequest.UploadsEntry
-	248, // 200: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
-	86,  // 201: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
-	318, // 202: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
-	249, // 203: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
-	254, // 204: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
-	255, // 205: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
-	299, // 206: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
-	259, // 207: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
-	262, // 208: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
-	330, // 209: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
-	266, // 210: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
-	331, // 211: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
-	332, // 212: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
-	333, // 213: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
-	280, // 214: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
-	282, // 215: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
-	322, // 216: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
-	285, // 217: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
-	285, // 218: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
-	285, // 219: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
-	87,  // 220: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
-	87,  // 221: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
-	89,  // 222: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
-	91,  // 223: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
-	95,  // 224: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
-	99,  // 225: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
-	102, // 226: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
-	106, // 227: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
-	107, // 228: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
-	109, // 229: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
-	136, // 230: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
-	139, // 231: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
-	142, // 232: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
-	110, // 233: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
-	111, // 234: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
-	114, // 235: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
-	115, // 236: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
-	123, // 237: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
-	257, // 238: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
-	126, // 239: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
-	127, // 240: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
-	128, // 241: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
-	131, // 242: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
-	134, // 243: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
-	116, // 244: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
-	117, // 245: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
-	178, // 246: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
-	180, // 247: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
-	182, // 248: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
-	186, // 249: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
-	1,   // 250: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
-	3,   // 251: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
-	144, // 252: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
-	145, // 253: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
-	146, // 254: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
-	147, // 255: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
-	150, // 256: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
-	147, // 257: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
-	153, // 258: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
-	154, // 259: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
-	157, // 260: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
-	159, // 261: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
-	160, // 262: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
-	161, // 263: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
-	162, // 264: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
-	165, // 265: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
-	170, // 266: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
-	228, // 267: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
-	230, // 268: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
-	238, // 269: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
-	240, // 270: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
-	260, // 271: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
-	263, // 272: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
-	264, // 273: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
-	277, // 274: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
-	267, // 275: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
-	271, // 276: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
-	273, // 277: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
-	275, // 278: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
-	269, // 279: flow.v1.Objects.PrepareUpload:input_type -> flow.v1.PrepareUploadRequest
-	279, // 280: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
-	283, // 281: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
-	189, // 282: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
-	198, // 283: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
-	191, // 284: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
-	195, // 285: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
-	199, // 286: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
-	200, // 287: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
-	201, // 288: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
-	202, // 289: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
-	203, // 290: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
-	205, // 291: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
-	207, // 292: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
-	209, // 293: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
-	211, // 294: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
-	212, // 295: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
-	214, // 296: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
-	224, // 297: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
-	226, // 298: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
-	220, // 299: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
-	222, // 300: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
-	216, // 301: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
-	17,  // 302: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
-	18,  // 303: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
-	18,  // 304: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
-	19,  // 305: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
-	19,  // 306: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
-	20,  // 307: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
-	22,  // 308: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
-	12,  // 309: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
-	9,   // 310: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
-	87,  // 311: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
-	14,  // 312: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
-	5,   // 313: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
-	7,   // 314: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
-	50,  // 315: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
-	53,  // 316: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
-	41,  // 317: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
-	47,  // 318: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
-	48,  // 319: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
-	54,  // 320: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
-	58,  // 321: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
-	59,  // 322: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
-	61,  // 323: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
-	87,  // 324: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
-	62,  // 325: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
-	63,  // 326: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
-	66,  // 327: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
-	67,  // 328: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
-	69,  // 329: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
-	72,  // 330: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
-	73,  // 331: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
-	74,  // 332: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
-	76,  // 333: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
-	79,  // 334: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
-	81,  // 335: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
-	84,  // 336: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
-	30,  // 337: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
-	30,  // 338: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
-	36,  // 339: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
-	25,  // 340: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
-	250, // 341: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
-	252, // 342: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
-	243, // 343: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
-	246, // 344: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
-	246, // 345: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
-	122, // 346: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
-	88,  // 347: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
-	90,  // 348: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
-	93,  // 349: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
-	97,  // 350: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
-	100, // 351: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
-	103, // 352: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
-	122, // 353: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
-	108, // 354: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
-	122, // 355: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
-	138, // 356: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
-	141, // 357: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
-	143, // 358: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
-	122, // 359: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
-	112, // 360: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
-	120, // 361: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
-	122, // 362: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
-	124, // 363: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
-	258, // 364: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
-	125, // 365: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
-	125, // 366: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
-	129, // 367: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
-	132, // 368: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
-	135, // 369: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
-	119, // 370: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
-	118, // 371: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
-	179, // 372: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
-	181, // 373: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
-	183, // 374: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
-	187, // 375: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
-	2,   // 376: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
-	4,   // 377: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
-	148, // 378: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
-	148, // 379: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
-	148, // 380: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
-	148, // 381: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
-	151, // 382: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
-	148, // 383: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
-	148, // 384: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
-	155, // 385: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
-	158, // 386: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
-	164, // 387: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 388: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
-	164, // 389: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
-	163, // 390: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
-	166, // 391: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
-	171, // 392: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
-	229, // 393: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
-	231, // 394: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
-	239, // 395: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
-	241, // 396: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
-	261, // 397: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
-	148, // 398: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
-	265, // 399: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
-	278, // 400: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
-	268, // 401: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
-	272, // 402: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
-	274, // 403: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
-	276, // 404: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
-	270, // 405: flow.v1.Objects.PrepareUpload:output_type -> flow.v1.PrepareUploadResponse
-	164, // 406: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
-	284, // 407: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
-	190, // 408: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
-	148, // 409: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
-	192, // 410: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
-	197, // 411: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
-	148, // 412: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
-	148, // 413: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
-	148, // 414: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
-	206, // 415: flow.v1.Access.Login:output_type -> flow.v1.Credential
-	204, // 416: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
-	206, // 417: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
-	208, // 418: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
-	210, // 419: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
-	206, // 420: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
-	213, // 421: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
-	215, // 422: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
-	225, // 423: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
-	227, // 424: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
-	221, // 425: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
-	223, // 426: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
-	217, // 427: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
-	88,  // 428: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
-	122, // 429: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
-	122, // 430: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
-	122, // 431: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
-	88,  // 432: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
-	21,  // 433: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
-	23,  // 434: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
-	13,  // 435: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
-	10,  // 436: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
-	10,  // 437: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
-	15,  // 438: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
-	6,   // 439: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
-	8,   // 440: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
-	51,  // 441: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
-	52,  // 442: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
-	42,  // 443: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
-	45,  // 444: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
-	49,  // 445: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
-	55,  // 446: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
-	55,  // 447: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
-	60,  // 448: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
-	70,  // 449: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
-	122, // 450: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
-	334, // 451: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
-	64,  // 452: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
-	70,  // 453: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
-	68,  // 454: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
-	70,  // 455: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
-	78,  // 456: flow.v1.Journals.Get:output_type -> flow.v1.Journal
-	78,  // 457: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
-	75,  // 458: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
-	77,  // 459: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
-	80,  // 460: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
-	82,  // 461: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
-	85,  // 462: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
-	31,  // 463: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
-	31,  // 464: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
-	37,  // 465: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
-	26,  // 466: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
-	251, // 467: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
-	253, // 468: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
-	244, // 469: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
-	247, // 470: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
-	247, // 471: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
-	346, // [346:472] is the sub-list for method output_type
-	220, // [220:346] is the sub-list for method input_type
-	220, // [220:220] is the sub-list for extension type_name
-	220, // [220:220] is the sub-list for extension extendee
-	0,   // [0:220] is the sub-list for field type_name
+	304, // 40: flow.v1.ReadMapRequest.range:type_name -> flow.v1.MapRange
+	296, // 41: flow.v1.LiveRequest.named:type_name -> flow.v1.LiveRequest.NamedEntry
+	124, // 42: flow.v1.LiveResponse.call:type_name -> flow.v1.CallInfo
+	67,  // 43: flow.v1.WatchActorResponse.notifications:type_name -> flow.v1.Notification
+	52,  // 44: flow.v1.ActorInfo.mailbox:type_name -> flow.v1.Mailbox
+	73,  // 45: flow.v1.ActorInfo.reminders:type_name -> flow.v1.ReminderInfo
+	305, // 46: flow.v1.ActorInfo.maps:type_name -> flow.v1.MapInfo
+	306, // 47: flow.v1.ActorInfo.visits:type_name -> flow.v1.Visit
+	307, // 48: flow.v1.RewindResponse.plan:type_name -> flow.v1.RewindPlan
+	80,  // 49: flow.v1.RewindResponse.journal:type_name -> flow.v1.Journal
+	308, // 50: flow.v1.RepairCallsResponse.calls:type_name -> flow.v1.RepairedCall
+	124, // 51: flow.v1.Journal.call:type_name -> flow.v1.CallInfo
+	309, // 52: flow.v1.Journal.turns:type_name -> flow.v1.Turn
+	310, // 53: flow.v1.Journal.pending:type_name -> flow.v1.TurnInput
+	310, // 54: flow.v1.Journal.unread:type_name -> flow.v1.TurnInput
+	307, // 55: flow.v1.Journal.last_rewind:type_name -> flow.v1.RewindPlan
+	124, // 56: flow.v1.Recording.call:type_name -> flow.v1.CallInfo
+	311, // 57: flow.v1.Recording.code:type_name -> flow.v1.Code
+	309, // 58: flow.v1.Recording.turns:type_name -> flow.v1.Turn
+	309, // 59: flow.v1.Recording.open_turn:type_name -> flow.v1.Turn
+	311, // 60: flow.v1.RecordedProcessor.code:type_name -> flow.v1.Code
+	85,  // 61: flow.v1.RecordedProcessor.sockets:type_name -> flow.v1.RecordedSocket
+	312, // 62: flow.v1.RecordedSocket.kind:type_name -> flow.v1.FunctionKind
+	297, // 63: flow.v1.RunRequest.named:type_name -> flow.v1.RunRequest.NamedEntry
+	313, // 64: flow.v1.RunRequest.policy:type_name -> flow.v1.StepPolicy
+	88,  // 65: flow.v1.SubmitResponse.position:type_name -> flow.v1.Position
+	313, // 66: flow.v1.SubmitBatchRequest.policy:type_name -> flow.v1.StepPolicy
+	88,  // 67: flow.v1.SubmitBatchResponse.position:type_name -> flow.v1.Position
+	94,  // 68: flow.v1.SendRequest.items:type_name -> flow.v1.SendItem
+	89,  // 69: flow.v1.SendItem.run:type_name -> flow.v1.RunRequest
+	91,  // 70: flow.v1.SendItem.batch:type_name -> flow.v1.SubmitBatchRequest
+	96,  // 71: flow.v1.SendResponse.results:type_name -> flow.v1.SendResult
+	314, // 72: flow.v1.SendResult.error:type_name -> flow.v1.ErrorInfo
+	88,  // 73: flow.v1.SendResult.position:type_name -> flow.v1.Position
+	98,  // 74: flow.v1.WaitRequest.items:type_name -> flow.v1.WaitItem
+	100, // 75: flow.v1.WaitResponse.results:type_name -> flow.v1.WaitResult
+	124, // 76: flow.v1.WaitResult.calls:type_name -> flow.v1.CallInfo
+	314, // 77: flow.v1.WaitResult.error:type_name -> flow.v1.ErrorInfo
+	103, // 78: flow.v1.PublishResponse.calls:type_name -> flow.v1.PublishedCall
+	88,  // 79: flow.v1.PublishResponse.position:type_name -> flow.v1.Position
+	89,  // 80: flow.v1.StreamRequest.run:type_name -> flow.v1.RunRequest
+	104, // 81: flow.v1.StreamRequest.more:type_name -> flow.v1.StreamRequest
+	124, // 82: flow.v1.StreamResponse.call:type_name -> flow.v1.CallInfo
+	314, // 83: flow.v1.StreamResponse.error:type_name -> flow.v1.ErrorInfo
+	105, // 84: flow.v1.StreamResponse.more:type_name -> flow.v1.StreamResponse
+	107, // 85: flow.v1.Gate.inputs:type_name -> flow.v1.GateInput
+	315, // 86: flow.v1.GateInput.oldest:type_name -> flow.v1.Arrival
+	124, // 87: flow.v1.ResultsResponse.calls:type_name -> flow.v1.CallInfo
+	88,  // 88: flow.v1.GetCallRequest.after:type_name -> flow.v1.Position
+	115, // 89: flow.v1.CancelCallsResponse.calls:type_name -> flow.v1.CancelledCall
+	314, // 90: flow.v1.CancelledCall.error:type_name -> flow.v1.ErrorInfo
+	57,  // 91: flow.v1.EraseRequest.where:type_name -> flow.v1.ActorFilter
+	121, // 92: flow.v1.ListErasuresResponse.erasures:type_name -> flow.v1.Erasure
+	0,   // 93: flow.v1.Erasure.state:type_name -> flow.v1.ErasureState
+	123, // 94: flow.v1.RetryCallsResponse.calls:type_name -> flow.v1.RetriedCall
+	314, // 95: flow.v1.RetriedCall.error:type_name -> flow.v1.ErrorInfo
+	316, // 96: flow.v1.CallInfo.error:type_name -> flow.v1.Failure
+	317, // 97: flow.v1.CallInfo.events:type_name -> flow.v1.Event
+	318, // 98: flow.v1.CallInfo.arguments:type_name -> flow.v1.Arguments
+	88,  // 99: flow.v1.CallInfo.position:type_name -> flow.v1.Position
+	319, // 100: flow.v1.CallInfo.awaits:type_name -> flow.v1.Awaited
+	320, // 101: flow.v1.CallInfo.progress:type_name -> flow.v1.Progress
+	312, // 102: flow.v1.CallInfo.kind:type_name -> flow.v1.FunctionKind
+	316, // 103: flow.v1.CallInfo.last_error:type_name -> flow.v1.Failure
+	313, // 104: flow.v1.CallInfo.policy:type_name -> flow.v1.StepPolicy
+	127, // 105: flow.v1.ListDeadResponse.letters:type_name -> flow.v1.DeadInfo
+	124, // 106: flow.v1.DeadInfo.call:type_name -> flow.v1.CallInfo
+	298, // 107: flow.v1.PatchDeadRequest.set:type_name -> flow.v1.PatchDeadRequest.SetEntry
+	132, // 108: flow.v1.PatchDeadResponse.patched:type_name -> flow.v1.PatchedDead
+	314, // 109: flow.v1.PatchedDead.error:type_name -> flow.v1.ErrorInfo
+	135, // 110: flow.v1.RedriveDeadResponse.redriven:type_name -> flow.v1.Redriven
+	314, // 111: flow.v1.Redriven.error:type_name -> flow.v1.ErrorInfo
+	88,  // 112: flow.v1.ListCallsRequest.after:type_name -> flow.v1.Position
+	139, // 113: flow.v1.ListCallsRequest.sight:type_name -> flow.v1.Sight
+	124, // 114: flow.v1.ListCallsResponse.calls:type_name -> flow.v1.CallInfo
+	88,  // 115: flow.v1.ListCallsResponse.as_of:type_name -> flow.v1.Position
+	142, // 116: flow.v1.FindCallsRequest.row:type_name -> flow.v1.OutboxRow
+	89,  // 117: flow.v1.OutboxRow.call:type_name -> flow.v1.RunRequest
+	124, // 118: flow.v1.FindCallsResponse.calls:type_name -> flow.v1.CallInfo
+	124, // 119: flow.v1.ResolveResponse.calls:type_name -> flow.v1.CallInfo
+	321, // 120: flow.v1.CreateRequest.object:type_name -> flow.v1.Object
+	322, // 121: flow.v1.UpdateRequest.kind:type_name -> flow.v1.Kind
+	321, // 122: flow.v1.UpdateRequest.object:type_name -> flow.v1.Object
+	322, // 123: flow.v1.DeleteRequest.kind:type_name -> flow.v1.Kind
+	322, // 124: flow.v1.GetRequest.kind:type_name -> flow.v1.Kind
+	88,  // 125: flow.v1.GetRequest.after:type_name -> flow.v1.Position
+	321, // 126: flow.v1.ObjectResponse.object:type_name -> flow.v1.Object
+	88,  // 127: flow.v1.ObjectResponse.position:type_name -> flow.v1.Position
+	321, // 128: flow.v1.ObjectResponse.objects:type_name -> flow.v1.Object
+	321, // 129: flow.v1.ObjectResponse.related:type_name -> flow.v1.Object
+	106, // 130: flow.v1.ObjectResponse.gate:type_name -> flow.v1.Gate
+	323, // 131: flow.v1.ObjectResponse.canary:type_name -> flow.v1.CanaryCounts
+	151, // 132: flow.v1.ObjectResponse.versions:type_name -> flow.v1.VersionStatus
+	154, // 133: flow.v1.ObjectResponse.code_changes:type_name -> flow.v1.CodeChange
+	322, // 134: flow.v1.ListRequest.kind:type_name -> flow.v1.Kind
+	88,  // 135: flow.v1.ListRequest.after:type_name -> flow.v1.Position
+	321, // 136: flow.v1.ListResponse.objects:type_name -> flow.v1.Object
+	88,  // 137: flow.v1.ListResponse.as_of:type_name -> flow.v1.Position
+	154, // 138: flow.v1.ListResponse.code_changes:type_name -> flow.v1.CodeChange
+	324, // 139: flow.v1.InspectRequest.processor:type_name -> flow.v1.Processor
+	321, // 140: flow.v1.InspectRequest.sockets:type_name -> flow.v1.Object
+	325, // 141: flow.v1.InspectResponse.functions:type_name -> flow.v1.Function
+	158, // 142: flow.v1.InspectResponse.project:type_name -> flow.v1.Project
+	166, // 143: flow.v1.ListSchedulesResponse.schedules:type_name -> flow.v1.ScheduleInfo
+	299, // 144: flow.v1.SetScheduleRequest.named:type_name -> flow.v1.SetScheduleRequest.NamedEntry
+	169, // 145: flow.v1.TopologyResponse.sockets:type_name -> flow.v1.FlowSocket
+	171, // 146: flow.v1.TopologyResponse.plugs:type_name -> flow.v1.FlowPlug
+	170, // 147: flow.v1.FlowSocket.figures:type_name -> flow.v1.SocketFigures
+	181, // 148: flow.v1.FlowSocket.oldest:type_name -> flow.v1.Explanation
+	107, // 149: flow.v1.FlowSocket.inputs:type_name -> flow.v1.GateInput
+	326, // 150: flow.v1.FlowSocket.place:type_name -> flow.v1.Point
+	327, // 151: flow.v1.FlowSocket.subscriptions:type_name -> flow.v1.Subscription
+	321, // 152: flow.v1.NetworkInfo.nodes:type_name -> flow.v1.Object
+	178, // 153: flow.v1.NetworkInfo.groups:type_name -> flow.v1.GroupInfo
+	328, // 154: flow.v1.NetworkInfo.backup:type_name -> flow.v1.BackupStatus
+	329, // 155: flow.v1.NetworkInfo.build_problems:type_name -> flow.v1.BuildProblem
+	176, // 156: flow.v1.NetworkInfo.foreign_servers:type_name -> flow.v1.ForeignServer
+	177, // 157: flow.v1.NetworkInfo.damaged_servers:type_name -> flow.v1.DamagedServer
+	175, // 158: flow.v1.NetworkInfo.server_problems:type_name -> flow.v1.ServerProblem
+	174, // 159: flow.v1.NetworkInfo.outdated_programs:type_name -> flow.v1.LocalProgram
+	179, // 160: flow.v1.GroupInfo.load:type_name -> flow.v1.GroupLoad
+	330, // 161: flow.v1.Explanation.sinks:type_name -> flow.v1.SinkProgress
+	45,  // 162: flow.v1.Explanation.limit_usage:type_name -> flow.v1.LimitUsage
+	124, // 163: flow.v1.LogsResponse.call:type_name -> flow.v1.CallInfo
+	186, // 164: flow.v1.LogsResponse.logs:type_name -> flow.v1.AttemptLog
+	187, // 165: flow.v1.AttemptLog.marks:type_name -> flow.v1.LogMark
+	190, // 166: flow.v1.FollowRequest.after:type_name -> flow.v1.LogPlace
+	190, // 167: flow.v1.LogPiece.place:type_name -> flow.v1.LogPlace
+	124, // 168: flow.v1.LogPiece.call:type_name -> flow.v1.CallInfo
+	187, // 169: flow.v1.LogPiece.marks:type_name -> flow.v1.LogMark
+	88,  // 170: flow.v1.BackupRequest.after:type_name -> flow.v1.Position
+	57,  // 171: flow.v1.ExportDataRequest.where:type_name -> flow.v1.ActorFilter
+	195, // 172: flow.v1.ExportPiece.calls:type_name -> flow.v1.ExportedCall
+	196, // 173: flow.v1.ExportPiece.summary:type_name -> flow.v1.ExportSummary
+	124, // 174: flow.v1.ExportedCall.call:type_name -> flow.v1.CallInfo
+	186, // 175: flow.v1.ExportedCall.logs:type_name -> flow.v1.AttemptLog
+	80,  // 176: flow.v1.ExportedCall.journal:type_name -> flow.v1.Journal
+	198, // 177: flow.v1.ImportRequest.actors:type_name -> flow.v1.ImportedActor
+	73,  // 178: flow.v1.ImportedActor.reminders:type_name -> flow.v1.ReminderInfo
+	331, // 179: flow.v1.ImportedActor.maps:type_name -> flow.v1.MapWrites
+	332, // 180: flow.v1.ImportResponse.results:type_name -> flow.v1.ImportResult
+	30,  // 181: flow.v1.CreateScopedTokenRequest.metrics:type_name -> flow.v1.QueryMetricsRequest
+	220, // 182: flow.v1.CheckClosingResponse.visitors:type_name -> flow.v1.Visitor
+	221, // 183: flow.v1.CheckClosingResponse.variables:type_name -> flow.v1.ClosingNote
+	221, // 184: flow.v1.CheckClosingResponse.clear:type_name -> flow.v1.ClosingNote
+	322, // 185: flow.v1.ListAuditRequest.kind:type_name -> flow.v1.Kind
+	333, // 186: flow.v1.ListAuditResponse.changes:type_name -> flow.v1.Audited
+	237, // 187: flow.v1.ListSlotsResponse.nodes:type_name -> flow.v1.NodeSlots
+	321, // 188: flow.v1.ListShardsRequest.object:type_name -> flow.v1.Object
+	234, // 189: flow.v1.ListShardsResponse.shards:type_name -> flow.v1.ShardInfo
+	236, // 190: flow.v1.ListShardsResponse.sockets:type_name -> flow.v1.SocketShards
+	235, // 191: flow.v1.ListShardsResponse.classes:type_name -> flow.v1.ClassShards
+	235, // 192: flow.v1.ListShardsResponse.keyed_sockets:type_name -> flow.v1.ClassShards
+	179, // 193: flow.v1.ShardInfo.load:type_name -> flow.v1.GroupLoad
+	238, // 194: flow.v1.NodeSlots.slots:type_name -> flow.v1.SlotInfo
+	300, // 195: flow.v1.SlotInfo.resources:type_name -> flow.v1.SlotInfo.ResourcesEntry
+	239, // 196: flow.v1.SlotInfo.stuck_calls:type_name -> flow.v1.StuckCall
+	244, // 197: flow.v1.History.minutes:type_name -> flow.v1.Minute
+	258, // 198: flow.v1.History.rates:type_name -> flow.v1.Rates
+	247, // 199: flow.v1.ExportResponse.seen:type_name -> flow.v1.Seen
+	88,  // 200: flow.v1.ExportResponse.as_of:type_name -> flow.v1.Position
+	322, // 201: flow.v1.Seen.kind:type_name -> flow.v1.Kind
+	247, // 202: flow.v1.ComposeRequest.seen:type_name -> flow.v1.Seen
+	301, // 203: flow.v1.ComposeRequest.uploads:type_name -> flow.v1.ComposeRequest.UploadsEntry
+	250, // 204: flow.v1.ComposePlan.changes:type_name -> flow.v1.ComposeChange
+	88,  // 205: flow.v1.ComposePlan.position:type_name -> flow.v1.Position
+	322, // 206: flow.v1.ComposeChange.kind:type_name -> flow.v1.Kind
+	251, // 207: flow.v1.ComposeChange.values:type_name -> flow.v1.ComposeValue
+	256, // 208: flow.v1.DescribeResponse.tables:type_name -> flow.v1.TableInfo
+	257, // 209: flow.v1.TableInfo.columns:type_name -> flow.v1.ColumnInfo
+	302, // 210: flow.v1.Rates.sockets:type_name -> flow.v1.Rates.SocketsEntry
+	261, // 211: flow.v1.DeadSummary.groups:type_name -> flow.v1.DeadGroup
+	264, // 212: flow.v1.ListFlowsResponse.flows:type_name -> flow.v1.ConnectedFlow
+	334, // 213: flow.v1.PlaceRequest.places:type_name -> flow.v1.SocketPlace
+	268, // 214: flow.v1.ListCommitsResponse.commits:type_name -> flow.v1.Commit
+	335, // 215: flow.v1.CommitFilesRequest.files:type_name -> flow.v1.SourceFile
+	336, // 216: flow.v1.ReadRepositoryResponse.commits:type_name -> flow.v1.StoredCommit
+	337, // 217: flow.v1.ListRepositoriesResponse.repositories:type_name -> flow.v1.StoredRepository
+	282, // 218: flow.v1.ListVersionsResponse.texts:type_name -> flow.v1.FunctionText
+	284, // 219: flow.v1.ViewPlaces.views:type_name -> flow.v1.ViewPlace
+	326, // 220: flow.v1.ViewPlace.at:type_name -> flow.v1.Point
+	287, // 221: flow.v1.BlobUsage.holders:type_name -> flow.v1.BlobShare
+	287, // 222: flow.v1.BlobUsage.sockets:type_name -> flow.v1.BlobShare
+	287, // 223: flow.v1.BlobUsage.backlogs:type_name -> flow.v1.BlobShare
+	89,  // 224: flow.v1.Tasks.Run:input_type -> flow.v1.RunRequest
+	89,  // 225: flow.v1.Tasks.Submit:input_type -> flow.v1.RunRequest
+	91,  // 226: flow.v1.Tasks.SubmitBatch:input_type -> flow.v1.SubmitBatchRequest
+	93,  // 227: flow.v1.Tasks.Send:input_type -> flow.v1.SendRequest
+	97,  // 228: flow.v1.Tasks.Wait:input_type -> flow.v1.WaitRequest
+	101, // 229: flow.v1.Tasks.Publish:input_type -> flow.v1.PublishRequest
+	104, // 230: flow.v1.Tasks.Stream:input_type -> flow.v1.StreamRequest
+	108, // 231: flow.v1.Tasks.Result:input_type -> flow.v1.ResultRequest
+	109, // 232: flow.v1.Tasks.Results:input_type -> flow.v1.ResultsRequest
+	111, // 233: flow.v1.Tasks.GetCall:input_type -> flow.v1.GetCallRequest
+	138, // 234: flow.v1.Tasks.ListCalls:input_type -> flow.v1.ListCallsRequest
+	141, // 235: flow.v1.Tasks.FindCalls:input_type -> flow.v1.FindCallsRequest
+	144, // 236: flow.v1.Tasks.Resolve:input_type -> flow.v1.ResolveRequest
+	112, // 237: flow.v1.Tasks.CancelCall:input_type -> flow.v1.CancelCallRequest
+	113, // 238: flow.v1.Tasks.CancelCalls:input_type -> flow.v1.CancelCallsRequest
+	116, // 239: flow.v1.Tasks.RetryCalls:input_type -> flow.v1.RetryCallsRequest
+	117, // 240: flow.v1.Tasks.ResolveCall:input_type -> flow.v1.ResolveCallRequest
+	125, // 241: flow.v1.Tasks.ListDead:input_type -> flow.v1.ListDeadRequest
+	259, // 242: flow.v1.Tasks.SummarizeDead:input_type -> flow.v1.SummarizeDeadRequest
+	128, // 243: flow.v1.Tasks.GetDead:input_type -> flow.v1.GetDeadRequest
+	129, // 244: flow.v1.Tasks.EditDead:input_type -> flow.v1.EditDeadRequest
+	130, // 245: flow.v1.Tasks.PatchDead:input_type -> flow.v1.PatchDeadRequest
+	133, // 246: flow.v1.Tasks.RedriveDead:input_type -> flow.v1.RedriveDeadRequest
+	136, // 247: flow.v1.Tasks.DropDead:input_type -> flow.v1.DropDeadRequest
+	118, // 248: flow.v1.Tasks.Erase:input_type -> flow.v1.EraseRequest
+	119, // 249: flow.v1.Tasks.ListErasures:input_type -> flow.v1.ListErasuresRequest
+	180, // 250: flow.v1.Tasks.Explain:input_type -> flow.v1.ExplainRequest
+	182, // 251: flow.v1.Tasks.Listen:input_type -> flow.v1.ListenRequest
+	184, // 252: flow.v1.Tasks.Logs:input_type -> flow.v1.LogsRequest
+	188, // 253: flow.v1.Tasks.Follow:input_type -> flow.v1.FollowRequest
+	1,   // 254: flow.v1.Tasks.GetEdition:input_type -> flow.v1.GetEditionRequest
+	3,   // 255: flow.v1.Tasks.ExpectSocket:input_type -> flow.v1.ExpectSocketRequest
+	146, // 256: flow.v1.Objects.Create:input_type -> flow.v1.CreateRequest
+	147, // 257: flow.v1.Objects.Update:input_type -> flow.v1.UpdateRequest
+	148, // 258: flow.v1.Objects.Delete:input_type -> flow.v1.DeleteRequest
+	149, // 259: flow.v1.Objects.Get:input_type -> flow.v1.GetRequest
+	152, // 260: flow.v1.Objects.List:input_type -> flow.v1.ListRequest
+	149, // 261: flow.v1.Objects.Watch:input_type -> flow.v1.GetRequest
+	155, // 262: flow.v1.Objects.Control:input_type -> flow.v1.ControlRequest
+	156, // 263: flow.v1.Objects.Inspect:input_type -> flow.v1.InspectRequest
+	159, // 264: flow.v1.Objects.ListSchedules:input_type -> flow.v1.ListSchedulesRequest
+	161, // 265: flow.v1.Objects.SetSchedule:input_type -> flow.v1.SetScheduleRequest
+	162, // 266: flow.v1.Objects.PauseSchedule:input_type -> flow.v1.PauseScheduleRequest
+	163, // 267: flow.v1.Objects.DeleteSchedule:input_type -> flow.v1.DeleteScheduleRequest
+	164, // 268: flow.v1.Objects.BackfillSchedule:input_type -> flow.v1.BackfillScheduleRequest
+	167, // 269: flow.v1.Objects.Topology:input_type -> flow.v1.TopologyRequest
+	172, // 270: flow.v1.Objects.GetNetwork:input_type -> flow.v1.GetNetworkRequest
+	230, // 271: flow.v1.Objects.ListSlots:input_type -> flow.v1.ListSlotsRequest
+	232, // 272: flow.v1.Objects.ListShards:input_type -> flow.v1.ListShardsRequest
+	240, // 273: flow.v1.Objects.GetHistory:input_type -> flow.v1.GetHistoryRequest
+	242, // 274: flow.v1.Objects.GetRates:input_type -> flow.v1.GetRatesRequest
+	262, // 275: flow.v1.Objects.ListFlows:input_type -> flow.v1.ListFlowsRequest
+	265, // 276: flow.v1.Objects.Place:input_type -> flow.v1.PlaceRequest
+	266, // 277: flow.v1.Objects.ListCommits:input_type -> flow.v1.ListCommitsRequest
+	279, // 278: flow.v1.Objects.ListVersions:input_type -> flow.v1.ListVersionsRequest
+	269, // 279: flow.v1.Objects.CommitFiles:input_type -> flow.v1.CommitFilesRequest
+	273, // 280: flow.v1.Objects.ReadRepository:input_type -> flow.v1.ReadRepositoryRequest
+	275, // 281: flow.v1.Objects.ListRepositories:input_type -> flow.v1.ListRepositoriesRequest
+	277, // 282: flow.v1.Objects.DeleteRepository:input_type -> flow.v1.DeleteRepositoryRequest
+	271, // 283: flow.v1.Objects.PrepareUpload:input_type -> flow.v1.PrepareUploadRequest
+	281, // 284: flow.v1.Objects.PreviewSchedule:input_type -> flow.v1.PreviewScheduleRequest
+	285, // 285: flow.v1.Operations.GetBlobUsage:input_type -> flow.v1.GetBlobUsageRequest
+	191, // 286: flow.v1.Operations.Backup:input_type -> flow.v1.BackupRequest
+	200, // 287: flow.v1.Operations.BackupKept:input_type -> flow.v1.BackupKeptRequest
+	193, // 288: flow.v1.Operations.Export:input_type -> flow.v1.ExportDataRequest
+	197, // 289: flow.v1.Operations.Import:input_type -> flow.v1.ImportRequest
+	201, // 290: flow.v1.Operations.Pause:input_type -> flow.v1.PauseRequest
+	202, // 291: flow.v1.Operations.Resume:input_type -> flow.v1.ResumeRequest
+	203, // 292: flow.v1.Operations.FinishUpgrade:input_type -> flow.v1.FinishUpgradeRequest
+	204, // 293: flow.v1.Access.Login:input_type -> flow.v1.LoginRequest
+	205, // 294: flow.v1.Access.GetOIDC:input_type -> flow.v1.GetOIDCRequest
+	207, // 295: flow.v1.Access.LoginOIDC:input_type -> flow.v1.LoginOIDCRequest
+	209, // 296: flow.v1.Access.WhoAmI:input_type -> flow.v1.WhoAmIRequest
+	211, // 297: flow.v1.Access.Can:input_type -> flow.v1.CanRequest
+	213, // 298: flow.v1.Access.AddToken:input_type -> flow.v1.AddTokenRequest
+	214, // 299: flow.v1.Access.CreateScopedToken:input_type -> flow.v1.CreateScopedTokenRequest
+	216, // 300: flow.v1.Access.RevokeTokens:input_type -> flow.v1.RevokeTokensRequest
+	226, // 301: flow.v1.Access.Invite:input_type -> flow.v1.InviteRequest
+	228, // 302: flow.v1.Access.Join:input_type -> flow.v1.JoinRequest
+	222, // 303: flow.v1.Access.ListAudit:input_type -> flow.v1.ListAuditRequest
+	224, // 304: flow.v1.Access.Rotate:input_type -> flow.v1.RotateRequest
+	218, // 305: flow.v1.Access.CheckClosing:input_type -> flow.v1.CheckClosingRequest
+	17,  // 306: flow.v1.Workflows.Rerun:input_type -> flow.v1.RerunRequest
+	18,  // 307: flow.v1.Workflows.Pause:input_type -> flow.v1.SteerRequest
+	18,  // 308: flow.v1.Workflows.Resume:input_type -> flow.v1.SteerRequest
+	19,  // 309: flow.v1.Workflows.Answer:input_type -> flow.v1.AnswerRequest
+	19,  // 310: flow.v1.Workflows.Ask:input_type -> flow.v1.AnswerRequest
+	20,  // 311: flow.v1.Workflows.AnswerSocket:input_type -> flow.v1.AnswerSocketRequest
+	22,  // 312: flow.v1.Workflows.ListAnswers:input_type -> flow.v1.ListAnswersRequest
+	12,  // 313: flow.v1.Workflows.GetQuestion:input_type -> flow.v1.QuestionRequest
+	9,   // 314: flow.v1.Workflows.Get:input_type -> flow.v1.GetWorkflowRequest
+	89,  // 315: flow.v1.Workflows.Check:input_type -> flow.v1.RunRequest
+	14,  // 316: flow.v1.Workflows.Members:input_type -> flow.v1.MembersRequest
+	5,   // 317: flow.v1.Workflows.Evaluate:input_type -> flow.v1.EvaluateRequest
+	7,   // 318: flow.v1.Workflows.Convert:input_type -> flow.v1.ConvertRequest
+	50,  // 319: flow.v1.Mailboxes.List:input_type -> flow.v1.ListMailboxesRequest
+	53,  // 320: flow.v1.Mailboxes.Update:input_type -> flow.v1.UpdateMailboxRequest
+	41,  // 321: flow.v1.Limits.List:input_type -> flow.v1.ListLimitsRequest
+	47,  // 322: flow.v1.Limits.Update:input_type -> flow.v1.UpdateLimitRequest
+	48,  // 323: flow.v1.Limits.Prune:input_type -> flow.v1.PruneLimitsRequest
+	54,  // 324: flow.v1.Actors.List:input_type -> flow.v1.ListActorsRequest
+	58,  // 325: flow.v1.Actors.Find:input_type -> flow.v1.FindActorsRequest
+	59,  // 326: flow.v1.Actors.PruneIndexes:input_type -> flow.v1.PruneIndexesRequest
+	61,  // 327: flow.v1.Actors.Get:input_type -> flow.v1.GetActorRequest
+	89,  // 328: flow.v1.Actors.Read:input_type -> flow.v1.RunRequest
+	64,  // 329: flow.v1.Actors.Live:input_type -> flow.v1.LiveRequest
+	62,  // 330: flow.v1.Actors.ReadMap:input_type -> flow.v1.ReadMapRequest
+	63,  // 331: flow.v1.Actors.Watch:input_type -> flow.v1.WatchActorRequest
+	68,  // 332: flow.v1.Actors.Set:input_type -> flow.v1.SetActorRequest
+	69,  // 333: flow.v1.Actors.Rewrite:input_type -> flow.v1.RewriteActorsRequest
+	71,  // 334: flow.v1.Actors.Delete:input_type -> flow.v1.DeleteActorRequest
+	74,  // 335: flow.v1.Journals.Get:input_type -> flow.v1.GetJournalRequest
+	75,  // 336: flow.v1.Journals.Upgrade:input_type -> flow.v1.UpgradeRequest
+	76,  // 337: flow.v1.Journals.Rewind:input_type -> flow.v1.RewindRequest
+	78,  // 338: flow.v1.Journals.Repair:input_type -> flow.v1.RepairCallsRequest
+	81,  // 339: flow.v1.Recordings.Get:input_type -> flow.v1.GetRecordingRequest
+	83,  // 340: flow.v1.Recordings.GetProcessor:input_type -> flow.v1.GetRecordedProcessorRequest
+	86,  // 341: flow.v1.Generators.Items:input_type -> flow.v1.ItemsRequest
+	30,  // 342: flow.v1.Metrics.Query:input_type -> flow.v1.QueryMetricsRequest
+	30,  // 343: flow.v1.Metrics.Watch:input_type -> flow.v1.QueryMetricsRequest
+	36,  // 344: flow.v1.Metrics.GetHealth:input_type -> flow.v1.GetHealthRequest
+	25,  // 345: flow.v1.Metrics.GetDemand:input_type -> flow.v1.GetDemandRequest
+	252, // 346: flow.v1.Tables.Select:input_type -> flow.v1.SelectRequest
+	254, // 347: flow.v1.Tables.Describe:input_type -> flow.v1.DescribeRequest
+	245, // 348: flow.v1.Compose.Export:input_type -> flow.v1.ExportRequest
+	248, // 349: flow.v1.Compose.Plan:input_type -> flow.v1.ComposeRequest
+	248, // 350: flow.v1.Compose.Apply:input_type -> flow.v1.ComposeRequest
+	124, // 351: flow.v1.Tasks.Run:output_type -> flow.v1.CallInfo
+	90,  // 352: flow.v1.Tasks.Submit:output_type -> flow.v1.SubmitResponse
+	92,  // 353: flow.v1.Tasks.SubmitBatch:output_type -> flow.v1.SubmitBatchResponse
+	95,  // 354: flow.v1.Tasks.Send:output_type -> flow.v1.SendResponse
+	99,  // 355: flow.v1.Tasks.Wait:output_type -> flow.v1.WaitResponse
+	102, // 356: flow.v1.Tasks.Publish:output_type -> flow.v1.PublishResponse
+	105, // 357: flow.v1.Tasks.Stream:output_type -> flow.v1.StreamResponse
+	124, // 358: flow.v1.Tasks.Result:output_type -> flow.v1.CallInfo
+	110, // 359: flow.v1.Tasks.Results:output_type -> flow.v1.ResultsResponse
+	124, // 360: flow.v1.Tasks.GetCall:output_type -> flow.v1.CallInfo
+	140, // 361: flow.v1.Tasks.ListCalls:output_type -> flow.v1.ListCallsResponse
+	143, // 362: flow.v1.Tasks.FindCalls:output_type -> flow.v1.FindCallsResponse
+	145, // 363: flow.v1.Tasks.Resolve:output_type -> flow.v1.ResolveResponse
+	124, // 364: flow.v1.Tasks.CancelCall:output_type -> flow.v1.CallInfo
+	114, // 365: flow.v1.Tasks.CancelCalls:output_type -> flow.v1.CancelCallsResponse
+	122, // 366: flow.v1.Tasks.RetryCalls:output_type -> flow.v1.RetryCallsResponse
+	124, // 367: flow.v1.Tasks.ResolveCall:output_type -> flow.v1.CallInfo
+	126, // 368: flow.v1.Tasks.ListDead:output_type -> flow.v1.ListDeadResponse
+	260, // 369: flow.v1.Tasks.SummarizeDead:output_type -> flow.v1.DeadSummary
+	127, // 370: flow.v1.Tasks.GetDead:output_type -> flow.v1.DeadInfo
+	127, // 371: flow.v1.Tasks.EditDead:output_type -> flow.v1.DeadInfo
+	131, // 372: flow.v1.Tasks.PatchDead:output_type -> flow.v1.PatchDeadResponse
+	134, // 373: flow.v1.Tasks.RedriveDead:output_type -> flow.v1.RedriveDeadResponse
+	137, // 374: flow.v1.Tasks.DropDead:output_type -> flow.v1.DropDeadResponse
+	121, // 375: flow.v1.Tasks.Erase:output_type -> flow.v1.Erasure
+	120, // 376: flow.v1.Tasks.ListErasures:output_type -> flow.v1.ListErasuresResponse
+	181, // 377: flow.v1.Tasks.Explain:output_type -> flow.v1.Explanation
+	183, // 378: flow.v1.Tasks.Listen:output_type -> flow.v1.Notice
+	185, // 379: flow.v1.Tasks.Logs:output_type -> flow.v1.LogsResponse
+	189, // 380: flow.v1.Tasks.Follow:output_type -> flow.v1.LogPiece
+	2,   // 381: flow.v1.Tasks.GetEdition:output_type -> flow.v1.GetEditionResponse
+	4,   // 382: flow.v1.Tasks.ExpectSocket:output_type -> flow.v1.ExpectSocketResponse
+	150, // 383: flow.v1.Objects.Create:output_type -> flow.v1.ObjectResponse
+	150, // 384: flow.v1.Objects.Update:output_type -> flow.v1.ObjectResponse
+	150, // 385: flow.v1.Objects.Delete:output_type -> flow.v1.ObjectResponse
+	150, // 386: flow.v1.Objects.Get:output_type -> flow.v1.ObjectResponse
+	153, // 387: flow.v1.Objects.List:output_type -> flow.v1.ListResponse
+	150, // 388: flow.v1.Objects.Watch:output_type -> flow.v1.ObjectResponse
+	150, // 389: flow.v1.Objects.Control:output_type -> flow.v1.ObjectResponse
+	157, // 390: flow.v1.Objects.Inspect:output_type -> flow.v1.InspectResponse
+	160, // 391: flow.v1.Objects.ListSchedules:output_type -> flow.v1.ListSchedulesResponse
+	166, // 392: flow.v1.Objects.SetSchedule:output_type -> flow.v1.ScheduleInfo
+	166, // 393: flow.v1.Objects.PauseSchedule:output_type -> flow.v1.ScheduleInfo
+	166, // 394: flow.v1.Objects.DeleteSchedule:output_type -> flow.v1.ScheduleInfo
+	165, // 395: flow.v1.Objects.BackfillSchedule:output_type -> flow.v1.BackfillScheduleResponse
+	168, // 396: flow.v1.Objects.Topology:output_type -> flow.v1.TopologyResponse
+	173, // 397: flow.v1.Objects.GetNetwork:output_type -> flow.v1.NetworkInfo
+	231, // 398: flow.v1.Objects.ListSlots:output_type -> flow.v1.ListSlotsResponse
+	233, // 399: flow.v1.Objects.ListShards:output_type -> flow.v1.ListShardsResponse
+	241, // 400: flow.v1.Objects.GetHistory:output_type -> flow.v1.History
+	243, // 401: flow.v1.Objects.GetRates:output_type -> flow.v1.NetworkRates
+	263, // 402: flow.v1.Objects.ListFlows:output_type -> flow.v1.ListFlowsResponse
+	150, // 403: flow.v1.Objects.Place:output_type -> flow.v1.ObjectResponse
+	267, // 404: flow.v1.Objects.ListCommits:output_type -> flow.v1.ListCommitsResponse
+	280, // 405: flow.v1.Objects.ListVersions:output_type -> flow.v1.ListVersionsResponse
+	270, // 406: flow.v1.Objects.CommitFiles:output_type -> flow.v1.CommitFilesResponse
+	274, // 407: flow.v1.Objects.ReadRepository:output_type -> flow.v1.ReadRepositoryResponse
+	276, // 408: flow.v1.Objects.ListRepositories:output_type -> flow.v1.ListRepositoriesResponse
+	278, // 409: flow.v1.Objects.DeleteRepository:output_type -> flow.v1.DeleteRepositoryResponse
+	272, // 410: flow.v1.Objects.PrepareUpload:output_type -> flow.v1.PrepareUploadResponse
+	166, // 411: flow.v1.Objects.PreviewSchedule:output_type -> flow.v1.ScheduleInfo
+	286, // 412: flow.v1.Operations.GetBlobUsage:output_type -> flow.v1.BlobUsage
+	192, // 413: flow.v1.Operations.Backup:output_type -> flow.v1.BackupPiece
+	150, // 414: flow.v1.Operations.BackupKept:output_type -> flow.v1.ObjectResponse
+	194, // 415: flow.v1.Operations.Export:output_type -> flow.v1.ExportPiece
+	199, // 416: flow.v1.Operations.Import:output_type -> flow.v1.ImportResponse
+	150, // 417: flow.v1.Operations.Pause:output_type -> flow.v1.ObjectResponse
+	150, // 418: flow.v1.Operations.Resume:output_type -> flow.v1.ObjectResponse
+	150, // 419: flow.v1.Operations.FinishUpgrade:output_type -> flow.v1.ObjectResponse
+	208, // 420: flow.v1.Access.Login:output_type -> flow.v1.Credential
+	206, // 421: flow.v1.Access.GetOIDC:output_type -> flow.v1.GetOIDCResponse
+	208, // 422: flow.v1.Access.LoginOIDC:output_type -> flow.v1.Credential
+	210, // 423: flow.v1.Access.WhoAmI:output_type -> flow.v1.Identity
+	212, // 424: flow.v1.Access.Can:output_type -> flow.v1.CanResponse
+	208, // 425: flow.v1.Access.AddToken:output_type -> flow.v1.Credential
+	215, // 426: flow.v1.Access.CreateScopedToken:output_type -> flow.v1.ScopedToken
+	217, // 427: flow.v1.Access.RevokeTokens:output_type -> flow.v1.RevokeTokensResponse
+	227, // 428: flow.v1.Access.Invite:output_type -> flow.v1.Invitation
+	229, // 429: flow.v1.Access.Join:output_type -> flow.v1.JoinResponse
+	223, // 430: flow.v1.Access.ListAudit:output_type -> flow.v1.ListAuditResponse
+	225, // 431: flow.v1.Access.Rotate:output_type -> flow.v1.RotateResponse
+	219, // 432: flow.v1.Access.CheckClosing:output_type -> flow.v1.CheckClosingResponse
+	90,  // 433: flow.v1.Workflows.Rerun:output_type -> flow.v1.SubmitResponse
+	124, // 434: flow.v1.Workflows.Pause:output_type -> flow.v1.CallInfo
+	124, // 435: flow.v1.Workflows.Resume:output_type -> flow.v1.CallInfo
+	124, // 436: flow.v1.Workflows.Answer:output_type -> flow.v1.CallInfo
+	90,  // 437: flow.v1.Workflows.Ask:output_type -> flow.v1.SubmitResponse
+	21,  // 438: flow.v1.Workflows.AnswerSocket:output_type -> flow.v1.AnswerSocketResponse
+	23,  // 439: flow.v1.Workflows.ListAnswers:output_type -> flow.v1.ListAnswersResponse
+	13,  // 440: flow.v1.Workflows.GetQuestion:output_type -> flow.v1.Question
+	10,  // 441: flow.v1.Workflows.Get:output_type -> flow.v1.WorkflowInfo
+	10,  // 442: flow.v1.Workflows.Check:output_type -> flow.v1.WorkflowInfo
+	15,  // 443: flow.v1.Workflows.Members:output_type -> flow.v1.MembersResponse
+	6,   // 444: flow.v1.Workflows.Evaluate:output_type -> flow.v1.EvaluateResponse
+	8,   // 445: flow.v1.Workflows.Convert:output_type -> flow.v1.ConvertResponse
+	51,  // 446: flow.v1.Mailboxes.List:output_type -> flow.v1.ListMailboxesResponse
+	52,  // 447: flow.v1.Mailboxes.Update:output_type -> flow.v1.Mailbox
+	42,  // 448: flow.v1.Limits.List:output_type -> flow.v1.ListLimitsResponse
+	45,  // 449: flow.v1.Limits.Update:output_type -> flow.v1.LimitUsage
+	49,  // 450: flow.v1.Limits.Prune:output_type -> flow.v1.PruneLimitsResponse
+	55,  // 451: flow.v1.Actors.List:output_type -> flow.v1.ListActorsResponse
+	55,  // 452: flow.v1.Actors.Find:output_type -> flow.v1.ListActorsResponse
+	60,  // 453: flow.v1.Actors.PruneIndexes:output_type -> flow.v1.PruneIndexesResponse
+	72,  // 454: flow.v1.Actors.Get:output_type -> flow.v1.ActorInfo
+	124, // 455: flow.v1.Actors.Read:output_type -> flow.v1.CallInfo
+	65,  // 456: flow.v1.Actors.Live:output_type -> flow.v1.LiveResponse
+	338, // 457: flow.v1.Actors.ReadMap:output_type -> flow.v1.MapPage
+	66,  // 458: flow.v1.Actors.Watch:output_type -> flow.v1.WatchActorResponse
+	72,  // 459: flow.v1.Actors.Set:output_type -> flow.v1.ActorInfo
+	70,  // 460: flow.v1.Actors.Rewrite:output_type -> flow.v1.RewriteActorsResponse
+	72,  // 461: flow.v1.Actors.Delete:output_type -> flow.v1.ActorInfo
+	80,  // 462: flow.v1.Journals.Get:output_type -> flow.v1.Journal
+	80,  // 463: flow.v1.Journals.Upgrade:output_type -> flow.v1.Journal
+	77,  // 464: flow.v1.Journals.Rewind:output_type -> flow.v1.RewindResponse
+	79,  // 465: flow.v1.Journals.Repair:output_type -> flow.v1.RepairCallsResponse
+	82,  // 466: flow.v1.Recordings.Get:output_type -> flow.v1.Recording
+	84,  // 467: flow.v1.Recordings.GetProcessor:output_type -> flow.v1.RecordedProcessor
+	87,  // 468: flow.v1.Generators.Items:output_type -> flow.v1.ItemsResponse
+	31,  // 469: flow.v1.Metrics.Query:output_type -> flow.v1.MetricsReport
+	31,  // 470: flow.v1.Metrics.Watch:output_type -> flow.v1.MetricsReport
+	37,  // 471: flow.v1.Metrics.GetHealth:output_type -> flow.v1.HealthReport
+	26,  // 472: flow.v1.Metrics.GetDemand:output_type -> flow.v1.DemandReport
+	253, // 473: flow.v1.Tables.Select:output_type -> flow.v1.SelectResponse
+	255, // 474: flow.v1.Tables.Describe:output_type -> flow.v1.DescribeResponse
+	246, // 475: flow.v1.Compose.Export:output_type -> flow.v1.ExportResponse
+	249, // 476: flow.v1.Compose.Plan:output_type -> flow.v1.ComposePlan
+	249, // 477: flow.v1.Compose.Apply:output_type -> flow.v1.ComposePlan
+	351, // [351:478] is the sub-list for method output_type
+	224, // [224:351] is the sub-list for method input_type
+	224, // [224:224] is the sub-list for extension type_name
+	224, // [224:224] is the sub-list for extension extendee
+	0,   // [0:224] is the sub-list for field type_name
 }
 
 func init() { file_messages_api_proto_init() }
@@ -26440,25 +26693,26 @@ func file_messages_api_proto_init() {
 	file_messages_api_proto_msgTypes[46].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[49].OneofWrappers = []any{}
 	file_messages_api_proto_msgTypes[52].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[65].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[68].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[86].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[98].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[121].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[135].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[144].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[152].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[158].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[166].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[184].OneofWrappers = []any{}
-	file_messages_api_proto_msgTypes[240].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[63].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[67].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[70].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[88].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[100].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[123].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[137].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[146].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[154].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[160].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[168].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[186].OneofWrappers = []any{}
+	file_messages_api_proto_msgTypes[242].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_api_proto_rawDesc), len(file_messages_api_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   299,
+			NumMessages:   302,
 			NumExtensions: 0,
 			NumServices:   14,
 		},

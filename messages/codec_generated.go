@@ -260,6 +260,7 @@ func appendComplete(b []byte, m *Complete) []byte {
 	}
 	b = wire.Flag(b, 900, m.Restart)
 	b = wire.OptionalNumber(b, 930, m.Cost)
+	b = wire.Flag(b, 1032, m.Shareable)
 	for _, e := range m.Members {
 		b = appendIn(b, 1124, e, appendMemberOutcome)
 	}
@@ -1204,6 +1205,7 @@ func appendCall(b []byte, m *Call) []byte {
 		b = wire.Element(b, 961, m.PlugsOf)
 	}
 	b = wire.Flag(b, 962, m.PausedByParent)
+	b = wire.Flag(b, 1032, m.Shareable)
 	if len(m.Batch) > 0 {
 		b = wire.Element(b, 1124, m.Batch)
 	}
@@ -2237,6 +2239,7 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 		b = wire.Element(b, 961, m.PlugsOf)
 	}
 	b = wire.Flag(b, 962, m.PausedByParent)
+	b = wire.Flag(b, 1032, m.Shareable)
 	if len(m.Batch) > 0 {
 		b = wire.Element(b, 1124, m.Batch)
 	}
@@ -2452,6 +2455,8 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 		case 930<<3 | number:
 			v := int64(r.varint())
 			m.Cost = &v
+		case 1032<<3 | number:
+			m.Shareable = r.varint() != 0
 		case 1124<<3 | text:
 			v := new(MemberOutcome)
 			r.byProtobuf(v)
@@ -2866,6 +2871,8 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			m.PlugsOf = r.string()
 		case 962<<3 | number:
 			m.PausedByParent = r.varint() != 0
+		case 1032<<3 | number:
+			m.Shareable = r.varint() != 0
 		case 1124<<3 | text:
 			m.Batch = r.bytes()
 		case 1125<<3 | number:

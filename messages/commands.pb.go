@@ -1429,7 +1429,8 @@ type Call struct {
 	Stalls        uint32 `protobuf:"varint,700,opt,name=stalls,proto3" json:"stalls,omitempty"`                                    // how often it has stalled; from LevelStalls on
 	MethodMissing bool   `protobuf:"varint,850,opt,name=method_missing,json=methodMissing,proto3" json:"method_missing,omitempty"` // it has stalled because no code has its method
 	// Set when it is stopped or reaches a terminal state.
-	Overdue       bool     `protobuf:"varint,705,opt,name=overdue,proto3" json:"overdue,omitempty"` // its deadline has stopped it, or asked its durable function to stop
+	Overdue       bool     `protobuf:"varint,705,opt,name=overdue,proto3" json:"overdue,omitempty"`      // its deadline has stopped it, or asked its durable function to stop
+	Shareable     bool     `protobuf:"varint,1032,opt,name=shareable,proto3" json:"shareable,omitempty"` // as in its last Complete
 	HasResult     bool     `protobuf:"varint,32,opt,name=has_result,json=hasResult,proto3" json:"has_result,omitempty"`
 	HasOutput     bool     `protobuf:"varint,35,opt,name=has_output,json=hasOutput,proto3" json:"has_output,omitempty"`
 	Finished      int64    `protobuf:"varint,8,opt,name=finished,proto3" json:"finished,omitempty"`
@@ -2156,6 +2157,13 @@ func (x *Call) GetMethodMissing() bool {
 func (x *Call) GetOverdue() bool {
 	if x != nil {
 		return x.Overdue
+	}
+	return false
+}
+
+func (x *Call) GetShareable() bool {
+	if x != nil {
+		return x.Shareable
 	}
 	return false
 }
@@ -7458,6 +7466,7 @@ type Complete struct {
 	SetTags       []string               `protobuf:"bytes,720,rep,name=set_tags,json=setTags,proto3" json:"set_tags,omitempty"`             // KEY=VALUE sets a tag, and KEY removes it; from LevelRunTags on
 	Restart       bool                   `protobuf:"varint,900,opt,name=restart,proto3" json:"restart,omitempty"`                           // with RELEASED: keep the lease unless a rate limit or a pause applies; from Level070 on
 	Cost          *int64                 `protobuf:"varint,930,opt,name=cost,proto3,oneof" json:"cost,omitempty"`                           // the real cost, which replaces the estimate; from Level070 on
+	Shareable     bool                   `protobuf:"varint,1032,opt,name=shareable,proto3" json:"shareable,omitempty"`                      // of a live read: the method has not asked for its caller; from Level080 on
 	Members       []*MemberOutcome       `protobuf:"bytes,1124,rep,name=members,proto3" json:"members,omitempty"`                           // of a batch with OK, in place of a result; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -7673,6 +7682,13 @@ func (x *Complete) GetCost() int64 {
 		return *x.Cost
 	}
 	return 0
+}
+
+func (x *Complete) GetShareable() bool {
+	if x != nil {
+		return x.Shareable
+	}
+	return false
 }
 
 func (x *Complete) GetMembers() []*MemberOutcome {
@@ -8922,6 +8938,7 @@ type ConfigureSocket struct {
 	LatestKey      int64                  `protobuf:"varint,911,opt,name=latest_key,json=latestKey,proto3" json:"latest_key,omitempty"`               // the partition sets it to its newest key's time when the route changes, in milliseconds
 	Webhook        bool                   `protobuf:"varint,947,opt,name=webhook,proto3" json:"webhook,omitempty"`                                    // its function is a webhook; from Level080 on
 	GateAtHome     bool                   `protobuf:"varint,948,opt,name=gate_at_home,json=gateAtHome,proto3" json:"gate_at_home,omitempty"`          // away from home: it has a gate, and its route has a key
+	On             string                 `protobuf:"bytes,1032,opt,name=on,proto3" json:"on,omitempty"`                                              // of a method that is a hook: OnConnect or OnDisconnect; from Level080 on
 	Topics         []*TopicHome           `protobuf:"bytes,964,rep,name=topics,proto3" json:"topics,omitempty"`                                       // its topics in other partitions, if its mailbox is bounded; from Level080 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -9242,6 +9259,13 @@ func (x *ConfigureSocket) GetGateAtHome() bool {
 		return x.GateAtHome
 	}
 	return false
+}
+
+func (x *ConfigureSocket) GetOn() string {
+	if x != nil {
+		return x.On
+	}
+	return ""
 }
 
 func (x *ConfigureSocket) GetTopics() []*TopicHome {
@@ -9628,6 +9652,7 @@ type MovedActor struct {
 	Paused        bool                   `protobuf:"varint,5,opt,name=paused,proto3" json:"paused,omitempty"`
 	Continues     bool                   `protobuf:"varint,6,opt,name=continues,proto3" json:"continues,omitempty"` // data has only more entries of its maps
 	Feed          *MovedFeed             `protobuf:"bytes,7,opt,name=feed,proto3" json:"feed,omitempty"`            // from Level080 on, the first piece always has one, which may be empty
+	Visits        []*Visit               `protobuf:"bytes,40,rep,name=visits,proto3" json:"visits,omitempty"`       // only in the first piece; from Level080 on
 	Key           *MovedKey              `protobuf:"bytes,8,opt,name=key,proto3" json:"key,omitempty"`              // for a mailbox key that has a state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -9708,6 +9733,13 @@ func (x *MovedActor) GetContinues() bool {
 func (x *MovedActor) GetFeed() *MovedFeed {
 	if x != nil {
 		return x.Feed
+	}
+	return nil
+}
+
+func (x *MovedActor) GetVisits() []*Visit {
+	if x != nil {
+		return x.Visits
 	}
 	return nil
 }
@@ -13097,6 +13129,295 @@ func (x *SetState) GetCreateState() []byte {
 	return nil
 }
 
+// A visit lasts while one WebSocket subscribes to an actor.
+type Visit struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The end user whose scoped token has started it.
+	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
+	// The server that has the WebSocket, as its node's ID, a slash, and a value that changes at each start.
+	Server string `protobuf:"bytes,3,opt,name=server,proto3" json:"server,omitempty"`
+	// When it began, in Unix microseconds.
+	Started int64 `protobuf:"varint,4,opt,name=started,proto3" json:"started,omitempty"`
+	// Whether the class had hooks when the subject's first visit began.
+	Hooked        bool `protobuf:"varint,5,opt,name=hooked,proto3" json:"hooked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Visit) Reset() {
+	*x = Visit{}
+	mi := &file_messages_commands_proto_msgTypes[124]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Visit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Visit) ProtoMessage() {}
+
+func (x *Visit) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[124]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Visit.ProtoReflect.Descriptor instead.
+func (*Visit) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+}
+
+func (x *Visit) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Visit) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *Visit) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *Visit) GetStarted() int64 {
+	if x != nil {
+		return x.Started
+	}
+	return 0
+}
+
+func (x *Visit) GetHooked() bool {
+	if x != nil {
+		return x.Hooked
+	}
+	return false
+}
+
+// ChangeVisits sets a server's visits to some actors, and calls their hooks. The reply has VisitsChanged.
+// It is known from Level080 on.
+type ChangeVisits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`  // as in Visit
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"` // rises with each command of the server; a late one is refused
+	Actors        []*ActorVisits         `protobuf:"bytes,3,rep,name=actors,proto3" json:"actors,omitempty"`
+	Expired       bool                   `protobuf:"varint,4,opt,name=expired,proto3" json:"expired,omitempty"` // the server is gone, so its visits to the next few actors end
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeVisits) Reset() {
+	*x = ChangeVisits{}
+	mi := &file_messages_commands_proto_msgTypes[125]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeVisits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeVisits) ProtoMessage() {}
+
+func (x *ChangeVisits) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[125]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeVisits.ProtoReflect.Descriptor instead.
+func (*ChangeVisits) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+}
+
+func (x *ChangeVisits) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *ChangeVisits) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *ChangeVisits) GetActors() []*ActorVisits {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *ChangeVisits) GetExpired() bool {
+	if x != nil {
+		return x.Expired
+	}
+	return false
+}
+
+// ActorVisits has visits to one actor.
+type ActorVisits struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`
+	ActorId       string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	Visits        []*Visit               `protobuf:"bytes,4,rep,name=visits,proto3" json:"visits,omitempty"`
+	Erased        int64                  `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`   // in a command: as in the last ActorVersion that the server has read
+	Version       uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"` // in the stored record: the partition's order at the last change
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorVisits) Reset() {
+	*x = ActorVisits{}
+	mi := &file_messages_commands_proto_msgTypes[126]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorVisits) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorVisits) ProtoMessage() {}
+
+func (x *ActorVisits) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[126]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorVisits.ProtoReflect.Descriptor instead.
+func (*ActorVisits) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+}
+
+func (x *ActorVisits) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ActorVisits) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *ActorVisits) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *ActorVisits) GetVisits() []*Visit {
+	if x != nil {
+		return x.Visits
+	}
+	return nil
+}
+
+func (x *ActorVisits) GetErased() int64 {
+	if x != nil {
+		return x.Erased
+	}
+	return 0
+}
+
+func (x *ActorVisits) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+// VisitsChanged has an outcome for each actor of a ChangeVisits.
+type VisitsChanged struct {
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Actors        []*VisitsChanged_Outcome `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`
+	More          bool                     `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"` // of an expired server: the command has ended visits, and others remain
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VisitsChanged) Reset() {
+	*x = VisitsChanged{}
+	mi := &file_messages_commands_proto_msgTypes[127]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VisitsChanged) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VisitsChanged) ProtoMessage() {}
+
+func (x *VisitsChanged) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[127]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VisitsChanged.ProtoReflect.Descriptor instead.
+func (*VisitsChanged) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+}
+
+func (x *VisitsChanged) GetActors() []*VisitsChanged_Outcome {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *VisitsChanged) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
 // RewriteActors starts a call for each actor that loads its state and stores it again. It needs Level070.
 // The reply has an Enqueued for each ID.
 type RewriteActors struct {
@@ -13111,7 +13432,7 @@ type RewriteActors struct {
 
 func (x *RewriteActors) Reset() {
 	*x = RewriteActors{}
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13123,7 +13444,7 @@ func (x *RewriteActors) String() string {
 func (*RewriteActors) ProtoMessage() {}
 
 func (x *RewriteActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[124]
+	mi := &file_messages_commands_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13136,7 +13457,7 @@ func (x *RewriteActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewriteActors.ProtoReflect.Descriptor instead.
 func (*RewriteActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{124}
+	return file_messages_commands_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *RewriteActors) GetProcessor() string {
@@ -13183,7 +13504,7 @@ type DeclaredIndex struct {
 
 func (x *DeclaredIndex) Reset() {
 	*x = DeclaredIndex{}
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13195,7 +13516,7 @@ func (x *DeclaredIndex) String() string {
 func (*DeclaredIndex) ProtoMessage() {}
 
 func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[125]
+	mi := &file_messages_commands_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13208,7 +13529,7 @@ func (x *DeclaredIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredIndex.ProtoReflect.Descriptor instead.
 func (*DeclaredIndex) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{125}
+	return file_messages_commands_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *DeclaredIndex) GetClass() string {
@@ -13274,7 +13595,7 @@ type IndexLoader struct {
 
 func (x *IndexLoader) Reset() {
 	*x = IndexLoader{}
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13286,7 +13607,7 @@ func (x *IndexLoader) String() string {
 func (*IndexLoader) ProtoMessage() {}
 
 func (x *IndexLoader) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[126]
+	mi := &file_messages_commands_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13299,7 +13620,7 @@ func (x *IndexLoader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IndexLoader.ProtoReflect.Descriptor instead.
 func (*IndexLoader) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{126}
+	return file_messages_commands_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *IndexLoader) GetCommit() string {
@@ -13349,7 +13670,7 @@ type ConfigureIndexes struct {
 
 func (x *ConfigureIndexes) Reset() {
 	*x = ConfigureIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13361,7 +13682,7 @@ func (x *ConfigureIndexes) String() string {
 func (*ConfigureIndexes) ProtoMessage() {}
 
 func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[127]
+	mi := &file_messages_commands_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13374,7 +13695,7 @@ func (x *ConfigureIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureIndexes.ProtoReflect.Descriptor instead.
 func (*ConfigureIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{127}
+	return file_messages_commands_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ConfigureIndexes) GetProcessor() string {
@@ -13402,7 +13723,7 @@ type PruneIndexes struct {
 
 func (x *PruneIndexes) Reset() {
 	*x = PruneIndexes{}
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13414,7 +13735,7 @@ func (x *PruneIndexes) String() string {
 func (*PruneIndexes) ProtoMessage() {}
 
 func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[128]
+	mi := &file_messages_commands_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13427,7 +13748,7 @@ func (x *PruneIndexes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneIndexes.ProtoReflect.Descriptor instead.
 func (*PruneIndexes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{128}
+	return file_messages_commands_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *PruneIndexes) GetProcessor() string {
@@ -13471,7 +13792,7 @@ type DeclaredLimit struct {
 
 func (x *DeclaredLimit) Reset() {
 	*x = DeclaredLimit{}
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13483,7 +13804,7 @@ func (x *DeclaredLimit) String() string {
 func (*DeclaredLimit) ProtoMessage() {}
 
 func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[129]
+	mi := &file_messages_commands_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13496,7 +13817,7 @@ func (x *DeclaredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclaredLimit.ProtoReflect.Descriptor instead.
 func (*DeclaredLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{129}
+	return file_messages_commands_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *DeclaredLimit) GetName() string {
@@ -13574,7 +13895,7 @@ type ConfigureLimits struct {
 
 func (x *ConfigureLimits) Reset() {
 	*x = ConfigureLimits{}
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13586,7 +13907,7 @@ func (x *ConfigureLimits) String() string {
 func (*ConfigureLimits) ProtoMessage() {}
 
 func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[130]
+	mi := &file_messages_commands_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13599,7 +13920,7 @@ func (x *ConfigureLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigureLimits.ProtoReflect.Descriptor instead.
 func (*ConfigureLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{130}
+	return file_messages_commands_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ConfigureLimits) GetProcessor() string {
@@ -13636,7 +13957,7 @@ type ChangePlaces struct {
 
 func (x *ChangePlaces) Reset() {
 	*x = ChangePlaces{}
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13648,7 +13969,7 @@ func (x *ChangePlaces) String() string {
 func (*ChangePlaces) ProtoMessage() {}
 
 func (x *ChangePlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[131]
+	mi := &file_messages_commands_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13661,7 +13982,7 @@ func (x *ChangePlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePlaces.ProtoReflect.Descriptor instead.
 func (*ChangePlaces) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{131}
+	return file_messages_commands_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ChangePlaces) GetProcessor() string {
@@ -13714,7 +14035,7 @@ type PlaceChange struct {
 
 func (x *PlaceChange) Reset() {
 	*x = PlaceChange{}
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13726,7 +14047,7 @@ func (x *PlaceChange) String() string {
 func (*PlaceChange) ProtoMessage() {}
 
 func (x *PlaceChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[132]
+	mi := &file_messages_commands_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13739,7 +14060,7 @@ func (x *PlaceChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceChange.ProtoReflect.Descriptor instead.
 func (*PlaceChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{132}
+	return file_messages_commands_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *PlaceChange) GetChange() isPlaceChange_Change {
@@ -13914,7 +14235,7 @@ type PlaceCaller struct {
 
 func (x *PlaceCaller) Reset() {
 	*x = PlaceCaller{}
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13926,7 +14247,7 @@ func (x *PlaceCaller) String() string {
 func (*PlaceCaller) ProtoMessage() {}
 
 func (x *PlaceCaller) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[133]
+	mi := &file_messages_commands_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13939,7 +14260,7 @@ func (x *PlaceCaller) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceCaller.ProtoReflect.Descriptor instead.
 func (*PlaceCaller) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{133}
+	return file_messages_commands_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *PlaceCaller) GetSeq() uint64 {
@@ -13984,7 +14305,7 @@ type StandIn struct {
 
 func (x *StandIn) Reset() {
 	*x = StandIn{}
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13996,7 +14317,7 @@ func (x *StandIn) String() string {
 func (*StandIn) ProtoMessage() {}
 
 func (x *StandIn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[134]
+	mi := &file_messages_commands_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14009,7 +14330,7 @@ func (x *StandIn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandIn.ProtoReflect.Descriptor instead.
 func (*StandIn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{134}
+	return file_messages_commands_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *StandIn) GetSeq() uint64 {
@@ -14152,7 +14473,7 @@ type PlaceCost struct {
 
 func (x *PlaceCost) Reset() {
 	*x = PlaceCost{}
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14164,7 +14485,7 @@ func (x *PlaceCost) String() string {
 func (*PlaceCost) ProtoMessage() {}
 
 func (x *PlaceCost) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[135]
+	mi := &file_messages_commands_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14177,7 +14498,7 @@ func (x *PlaceCost) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceCost.ProtoReflect.Descriptor instead.
 func (*PlaceCost) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{135}
+	return file_messages_commands_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *PlaceCost) GetKey() string {
@@ -14227,7 +14548,7 @@ type PlacePause struct {
 
 func (x *PlacePause) Reset() {
 	*x = PlacePause{}
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14239,7 +14560,7 @@ func (x *PlacePause) String() string {
 func (*PlacePause) ProtoMessage() {}
 
 func (x *PlacePause) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[136]
+	mi := &file_messages_commands_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14252,7 +14573,7 @@ func (x *PlacePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlacePause.ProtoReflect.Descriptor instead.
 func (*PlacePause) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{136}
+	return file_messages_commands_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *PlacePause) GetKey() string {
@@ -14292,7 +14613,7 @@ type GrantPlaces struct {
 
 func (x *GrantPlaces) Reset() {
 	*x = GrantPlaces{}
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14304,7 +14625,7 @@ func (x *GrantPlaces) String() string {
 func (*GrantPlaces) ProtoMessage() {}
 
 func (x *GrantPlaces) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[137]
+	mi := &file_messages_commands_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14317,7 +14638,7 @@ func (x *GrantPlaces) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantPlaces.ProtoReflect.Descriptor instead.
 func (*GrantPlaces) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{137}
+	return file_messages_commands_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *GrantPlaces) GetProcessor() string {
@@ -14386,7 +14707,7 @@ type PlaceGrant struct {
 
 func (x *PlaceGrant) Reset() {
 	*x = PlaceGrant{}
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14398,7 +14719,7 @@ func (x *PlaceGrant) String() string {
 func (*PlaceGrant) ProtoMessage() {}
 
 func (x *PlaceGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[138]
+	mi := &file_messages_commands_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14411,7 +14732,7 @@ func (x *PlaceGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGrant.ProtoReflect.Descriptor instead.
 func (*PlaceGrant) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{138}
+	return file_messages_commands_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *PlaceGrant) GetSeq() uint64 {
@@ -14487,7 +14808,7 @@ type OverrideLimit struct {
 
 func (x *OverrideLimit) Reset() {
 	*x = OverrideLimit{}
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14499,7 +14820,7 @@ func (x *OverrideLimit) String() string {
 func (*OverrideLimit) ProtoMessage() {}
 
 func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[139]
+	mi := &file_messages_commands_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14512,7 +14833,7 @@ func (x *OverrideLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverrideLimit.ProtoReflect.Descriptor instead.
 func (*OverrideLimit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{139}
+	return file_messages_commands_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *OverrideLimit) GetProcessor() string {
@@ -14583,7 +14904,7 @@ type PruneLimits struct {
 
 func (x *PruneLimits) Reset() {
 	*x = PruneLimits{}
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14595,7 +14916,7 @@ func (x *PruneLimits) String() string {
 func (*PruneLimits) ProtoMessage() {}
 
 func (x *PruneLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[140]
+	mi := &file_messages_commands_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14608,7 +14929,7 @@ func (x *PruneLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PruneLimits.ProtoReflect.Descriptor instead.
 func (*PruneLimits) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{140}
+	return file_messages_commands_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *PruneLimits) GetProcessor() string {
@@ -14638,7 +14959,7 @@ type RemoveClass struct {
 
 func (x *RemoveClass) Reset() {
 	*x = RemoveClass{}
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14650,7 +14971,7 @@ func (x *RemoveClass) String() string {
 func (*RemoveClass) ProtoMessage() {}
 
 func (x *RemoveClass) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[141]
+	mi := &file_messages_commands_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14663,7 +14984,7 @@ func (x *RemoveClass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveClass.ProtoReflect.Descriptor instead.
 func (*RemoveClass) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{141}
+	return file_messages_commands_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *RemoveClass) GetProcessor() string {
@@ -14726,7 +15047,7 @@ type Changes struct {
 
 func (x *Changes) Reset() {
 	*x = Changes{}
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14738,7 +15059,7 @@ func (x *Changes) String() string {
 func (*Changes) ProtoMessage() {}
 
 func (x *Changes) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[142]
+	mi := &file_messages_commands_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14751,7 +15072,7 @@ func (x *Changes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changes.ProtoReflect.Descriptor instead.
 func (*Changes) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{142}
+	return file_messages_commands_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Changes) GetBase() string {
@@ -14955,7 +15276,7 @@ type AskReply struct {
 
 func (x *AskReply) Reset() {
 	*x = AskReply{}
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14967,7 +15288,7 @@ func (x *AskReply) String() string {
 func (*AskReply) ProtoMessage() {}
 
 func (x *AskReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[143]
+	mi := &file_messages_commands_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14980,7 +15301,7 @@ func (x *AskReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskReply.ProtoReflect.Descriptor instead.
 func (*AskReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{143}
+	return file_messages_commands_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *AskReply) GetAsk() []byte {
@@ -15014,7 +15335,7 @@ type JournalRef struct {
 
 func (x *JournalRef) Reset() {
 	*x = JournalRef{}
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15026,7 +15347,7 @@ func (x *JournalRef) String() string {
 func (*JournalRef) ProtoMessage() {}
 
 func (x *JournalRef) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[144]
+	mi := &file_messages_commands_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15039,7 +15360,7 @@ func (x *JournalRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRef.ProtoReflect.Descriptor instead.
 func (*JournalRef) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{144}
+	return file_messages_commands_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *JournalRef) GetNumber() uint32 {
@@ -15063,7 +15384,7 @@ type Reminder struct {
 
 func (x *Reminder) Reset() {
 	*x = Reminder{}
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15075,7 +15396,7 @@ func (x *Reminder) String() string {
 func (*Reminder) ProtoMessage() {}
 
 func (x *Reminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[145]
+	mi := &file_messages_commands_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15088,7 +15409,7 @@ func (x *Reminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reminder.ProtoReflect.Descriptor instead.
 func (*Reminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{145}
+	return file_messages_commands_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Reminder) GetMethod() string {
@@ -15206,7 +15527,7 @@ type Request struct {
 
 func (x *Request) Reset() {
 	*x = Request{}
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15218,7 +15539,7 @@ func (x *Request) String() string {
 func (*Request) ProtoMessage() {}
 
 func (x *Request) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[146]
+	mi := &file_messages_commands_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15231,7 +15552,7 @@ func (x *Request) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Request.ProtoReflect.Descriptor instead.
 func (*Request) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{146}
+	return file_messages_commands_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Request) GetKind() RequestKind {
@@ -15481,7 +15802,7 @@ type SendCall struct {
 
 func (x *SendCall) Reset() {
 	*x = SendCall{}
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15493,7 +15814,7 @@ func (x *SendCall) String() string {
 func (*SendCall) ProtoMessage() {}
 
 func (x *SendCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[147]
+	mi := &file_messages_commands_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15506,7 +15827,7 @@ func (x *SendCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendCall.ProtoReflect.Descriptor instead.
 func (*SendCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{147}
+	return file_messages_commands_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *SendCall) GetCall() *Enqueue {
@@ -15618,7 +15939,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15630,7 +15951,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[148]
+	mi := &file_messages_commands_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15643,7 +15964,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{148}
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -15742,7 +16063,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15754,7 +16075,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[149]
+	mi := &file_messages_commands_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15767,7 +16088,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{149}
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -15942,7 +16263,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15954,7 +16275,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[150]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15967,7 +16288,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{150}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -16128,7 +16449,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16140,7 +16461,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[151]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16153,7 +16474,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{151}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -16284,7 +16605,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16296,7 +16617,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16309,7 +16630,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -16375,7 +16696,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16387,7 +16708,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16400,7 +16721,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -16448,7 +16769,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16460,7 +16781,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16473,7 +16794,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -16498,7 +16819,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16510,7 +16831,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16523,7 +16844,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -16587,7 +16908,7 @@ type Repetition struct {
 
 func (x *Repetition) Reset() {
 	*x = Repetition{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16599,7 +16920,7 @@ func (x *Repetition) String() string {
 func (*Repetition) ProtoMessage() {}
 
 func (x *Repetition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16612,7 +16933,7 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
 func (*Repetition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Repetition) GetNote() string {
@@ -16704,7 +17025,7 @@ type CopiedHead struct {
 
 func (x *CopiedHead) Reset() {
 	*x = CopiedHead{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16716,7 +17037,7 @@ func (x *CopiedHead) String() string {
 func (*CopiedHead) ProtoMessage() {}
 
 func (x *CopiedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16729,7 +17050,7 @@ func (x *CopiedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedHead.ProtoReflect.Descriptor instead.
 func (*CopiedHead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *CopiedHead) GetRerunOf() []byte {
@@ -16813,7 +17134,7 @@ type CopiedRecorder struct {
 
 func (x *CopiedRecorder) Reset() {
 	*x = CopiedRecorder{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16825,7 +17146,7 @@ func (x *CopiedRecorder) String() string {
 func (*CopiedRecorder) ProtoMessage() {}
 
 func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16838,7 +17159,7 @@ func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedRecorder.ProtoReflect.Descriptor instead.
 func (*CopiedRecorder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *CopiedRecorder) GetId() []byte {
@@ -16869,7 +17190,7 @@ type CopiedEntry struct {
 
 func (x *CopiedEntry) Reset() {
 	*x = CopiedEntry{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16881,7 +17202,7 @@ func (x *CopiedEntry) String() string {
 func (*CopiedEntry) ProtoMessage() {}
 
 func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16894,7 +17215,7 @@ func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEntry.ProtoReflect.Descriptor instead.
 func (*CopiedEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *CopiedEntry) GetArguments() *Arguments {
@@ -16946,7 +17267,7 @@ type CopiedPosition struct {
 
 func (x *CopiedPosition) Reset() {
 	*x = CopiedPosition{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16958,7 +17279,7 @@ func (x *CopiedPosition) String() string {
 func (*CopiedPosition) ProtoMessage() {}
 
 func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16971,7 +17292,7 @@ func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedPosition.ProtoReflect.Descriptor instead.
 func (*CopiedPosition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *CopiedPosition) GetTopic() []byte {
@@ -17021,7 +17342,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17033,7 +17354,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17046,7 +17367,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *JournalPiece) GetFrom() uint32 {
@@ -17083,7 +17404,7 @@ type SetHeir struct {
 
 func (x *SetHeir) Reset() {
 	*x = SetHeir{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17095,7 +17416,7 @@ func (x *SetHeir) String() string {
 func (*SetHeir) ProtoMessage() {}
 
 func (x *SetHeir) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17108,7 +17429,7 @@ func (x *SetHeir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHeir.ProtoReflect.Descriptor instead.
 func (*SetHeir) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *SetHeir) GetCall() []byte {
@@ -17149,7 +17470,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17161,7 +17482,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17174,7 +17495,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -17246,7 +17567,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17258,7 +17579,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17271,7 +17592,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -17332,7 +17653,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17344,7 +17665,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17357,7 +17678,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -17462,7 +17783,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17474,7 +17795,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17487,7 +17808,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -17528,7 +17849,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17540,7 +17861,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17553,7 +17874,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -17625,7 +17946,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17637,7 +17958,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17650,7 +17971,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -17687,7 +18008,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17699,7 +18020,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17712,7 +18033,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -17755,7 +18076,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17767,7 +18088,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17780,7 +18101,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -17802,7 +18123,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17814,7 +18135,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17827,7 +18148,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -17862,7 +18183,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17874,7 +18195,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17887,7 +18208,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -17920,7 +18241,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17932,7 +18253,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17945,7 +18266,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -18009,7 +18330,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18021,7 +18342,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18034,7 +18355,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -18068,7 +18389,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18080,7 +18401,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18093,7 +18414,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -18114,7 +18435,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18126,7 +18447,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18139,7 +18460,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -18168,7 +18489,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18180,7 +18501,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18193,7 +18514,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -18228,7 +18549,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18240,7 +18561,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18253,7 +18574,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -18283,7 +18604,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18295,7 +18616,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18308,7 +18629,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -18379,7 +18700,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18391,7 +18712,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18404,7 +18725,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -18635,7 +18956,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18647,7 +18968,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18660,7 +18981,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -18689,7 +19010,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18701,7 +19022,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18714,7 +19035,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -18750,7 +19071,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18762,7 +19083,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18775,7 +19096,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -18814,7 +19135,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18826,7 +19147,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18839,7 +19160,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -18887,7 +19208,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18899,7 +19220,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18912,7 +19233,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -18933,7 +19254,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18945,7 +19266,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18958,7 +19279,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -18978,7 +19299,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18990,7 +19311,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19003,7 +19324,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -19022,7 +19343,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19034,7 +19355,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19047,7 +19368,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -19063,7 +19384,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19075,7 +19396,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19088,7 +19409,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Create) GetObject() *Object {
@@ -19134,7 +19455,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19146,7 +19467,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19159,7 +19480,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *By) GetUser() string {
@@ -19245,7 +19566,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19257,7 +19578,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19270,7 +19591,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Function) GetName() string {
@@ -19406,7 +19727,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19418,7 +19739,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19431,7 +19752,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Parameter) GetName() string {
@@ -19495,7 +19816,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19507,7 +19828,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19520,7 +19841,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Update) GetKind() Kind {
@@ -19649,7 +19970,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19661,7 +19982,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19674,7 +19995,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -19725,7 +20046,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19737,7 +20058,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19750,7 +20071,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -19785,7 +20106,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19797,7 +20118,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19810,7 +20131,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -19844,7 +20165,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19856,7 +20177,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19869,7 +20190,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -19938,7 +20259,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19950,7 +20271,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19963,7 +20284,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -20032,7 +20353,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20044,7 +20365,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20057,7 +20378,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -20117,7 +20438,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20129,7 +20450,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20142,7 +20463,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -20193,7 +20514,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20205,7 +20526,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20218,7 +20539,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -20260,7 +20581,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20272,7 +20593,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20285,7 +20606,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -20315,7 +20636,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20327,7 +20648,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20340,7 +20661,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -20386,7 +20707,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20398,7 +20719,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20411,7 +20732,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -20466,7 +20787,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20478,7 +20799,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20491,7 +20812,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -20513,7 +20834,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20525,7 +20846,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20538,7 +20859,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -20572,7 +20893,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20584,7 +20905,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20597,7 +20918,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -20618,7 +20939,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20630,7 +20951,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20643,7 +20964,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -20680,7 +21001,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20692,7 +21013,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20705,7 +21026,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -20740,7 +21061,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20752,7 +21073,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20765,7 +21086,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -20794,7 +21115,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20806,7 +21127,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20819,7 +21140,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -20847,7 +21168,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20859,7 +21180,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20872,7 +21193,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Point) GetX() int32 {
@@ -20904,7 +21225,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20916,7 +21237,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20929,7 +21250,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -21010,7 +21331,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21022,7 +21343,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21035,7 +21356,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Report) GetNode() string {
@@ -21101,7 +21422,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21113,7 +21434,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21126,7 +21447,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -21234,7 +21555,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21246,7 +21567,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21259,7 +21580,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -21308,7 +21629,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21320,7 +21641,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21333,7 +21654,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -21354,7 +21675,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21366,7 +21687,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21379,7 +21700,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -21400,7 +21721,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21412,7 +21733,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21425,7 +21746,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -21445,7 +21766,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21457,7 +21778,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21470,7 +21791,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -21494,7 +21815,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21506,7 +21827,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21519,7 +21840,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *Replica) GetNode() string {
@@ -21570,7 +21891,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21582,7 +21903,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21595,7 +21916,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -21662,7 +21983,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21674,7 +21995,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21687,7 +22008,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -21799,7 +22120,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21811,7 +22132,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21824,7 +22145,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *Location) GetPath() string {
@@ -21871,6 +22192,7 @@ type Reply struct {
 	//	*Reply_Ticked
 	//	*Reply_Blobs
 	//	*Reply_State
+	//	*Reply_Visits
 	Result        isReply_Result `protobuf_oneof:"result"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -21878,7 +22200,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21890,7 +22212,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21903,7 +22225,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -22010,6 +22332,15 @@ func (x *Reply) GetState() []byte {
 	return nil
 }
 
+func (x *Reply) GetVisits() *VisitsChanged {
+	if x != nil {
+		if x, ok := x.Result.(*Reply_Visits); ok {
+			return x.Visits
+		}
+	}
+	return nil
+}
+
 type isReply_Result interface {
 	isReply_Result()
 }
@@ -22054,6 +22385,10 @@ type Reply_State struct {
 	State []byte `protobuf:"bytes,57,opt,name=state,proto3,oneof"` // an actor's, after SetState with add_up_to
 }
 
+type Reply_Visits struct {
+	Visits *VisitsChanged `protobuf:"bytes,89,opt,name=visits,proto3,oneof"`
+}
+
 func (*Reply_Enqueued) isReply_Result() {}
 
 func (*Reply_Changed) isReply_Result() {}
@@ -22074,6 +22409,8 @@ func (*Reply_Blobs) isReply_Result() {}
 
 func (*Reply_State) isReply_Result() {}
 
+func (*Reply_Visits) isReply_Result() {}
+
 // Replies answer a command of several parts, each by itself.
 type Replies struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -22084,7 +22421,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22096,7 +22433,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22109,7 +22446,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -22129,7 +22466,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22141,7 +22478,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22154,7 +22491,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -22180,7 +22517,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22192,7 +22529,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22205,7 +22542,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -22276,7 +22613,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22288,7 +22625,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22301,7 +22638,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -22343,7 +22680,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22355,7 +22692,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22368,7 +22705,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -22397,7 +22734,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22409,7 +22746,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22422,7 +22759,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Completed) GetStale() bool {
@@ -22466,7 +22803,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22478,7 +22815,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22491,7 +22828,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -22546,7 +22883,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22558,7 +22895,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22571,7 +22908,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -22668,13 +23005,14 @@ type Start struct {
 	Tags          []string               `protobuf:"bytes,721,rep,name=tags,proto3" json:"tags,omitempty"`
 	Spacings      []*Spacing             `protobuf:"bytes,760,rep,name=spacings,proto3" json:"spacings,omitempty"` // the rate limits that apply to the start of this attempt
 	Changes       []*ValueChange         `protobuf:"bytes,781,rep,name=changes,proto3" json:"changes,omitempty"`   // the call stalls if one of them affects its state or arguments
+	Visits        []*Visit               `protobuf:"bytes,1032,rep,name=visits,proto3" json:"visits,omitempty"`    // of a method that is not durable; they have only IDs and subjects
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22686,7 +23024,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22699,7 +23037,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{234}
+	return file_messages_commands_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *Start) GetSession() string {
@@ -22996,6 +23334,13 @@ func (x *Start) GetChanges() []*ValueChange {
 	return nil
 }
 
+func (x *Start) GetVisits() []*Visit {
+	if x != nil {
+		return x.Visits
+	}
+	return nil
+}
+
 // Spacing describes a rate limit to a slot. The partition spaces leases, but they can pile up on a
 // node, which then spaces their starts.
 type Spacing struct {
@@ -23011,7 +23356,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23023,7 +23368,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23036,7 +23381,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{235}
+	return file_messages_commands_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -23088,7 +23433,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23100,7 +23445,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23113,7 +23458,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{236}
+	return file_messages_commands_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Abort) GetSession() string {
@@ -23165,7 +23510,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23177,7 +23522,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23190,7 +23535,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{237}
+	return file_messages_commands_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -23246,7 +23591,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23258,7 +23603,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23271,7 +23616,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{238}
+	return file_messages_commands_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -23349,7 +23694,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23361,7 +23706,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23374,7 +23719,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{239}
+	return file_messages_commands_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -23421,7 +23766,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23433,7 +23778,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23446,7 +23791,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{240}
+	return file_messages_commands_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -23486,7 +23831,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23498,7 +23843,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23511,7 +23856,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{241}
+	return file_messages_commands_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -23532,7 +23877,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23544,7 +23889,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23557,7 +23902,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{242}
+	return file_messages_commands_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -23585,7 +23930,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23597,7 +23942,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23610,7 +23955,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{243}
+	return file_messages_commands_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -23640,7 +23985,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23652,7 +23997,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23665,7 +24010,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{244}
+	return file_messages_commands_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -23697,7 +24042,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23709,7 +24054,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23722,7 +24067,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{245}
+	return file_messages_commands_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *MapInfo) GetName() string {
@@ -23769,7 +24114,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23781,7 +24126,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23794,7 +24139,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{246}
+	return file_messages_commands_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *MapRange) GetMap() string {
@@ -23859,7 +24204,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23871,7 +24216,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23884,7 +24229,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{247}
+	return file_messages_commands_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -23901,17 +24246,17 @@ func (x *MapPage) GetMore() bool {
 	return false
 }
 
-// Notified reports that an actor's notifications were extended or deleted.
+// Notified reports that an actor's state, maps, notifications or visits have changed.
 type Notified struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Actor         []byte                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"` // as Start.state_id
+	Actor         []byte                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"` // as Start.state_id; empty: any actor may have changed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23923,7 +24268,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23936,7 +24281,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{248}
+	return file_messages_commands_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -23956,7 +24301,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23968,7 +24313,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23981,7 +24326,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{249}
+	return file_messages_commands_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -24001,7 +24346,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24013,7 +24358,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24026,7 +24371,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{250}
+	return file_messages_commands_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -24045,7 +24390,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24057,7 +24402,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24070,7 +24415,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{251}
+	return file_messages_commands_proto_rawDescGZIP(), []int{255}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -24083,7 +24428,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24095,7 +24440,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24108,7 +24453,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{252}
+	return file_messages_commands_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -24137,7 +24482,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24149,7 +24494,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24162,7 +24507,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{253}
+	return file_messages_commands_proto_rawDescGZIP(), []int{257}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -24220,7 +24565,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24232,7 +24577,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24245,7 +24590,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{254}
+	return file_messages_commands_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *AppSocket) GetName() string {
@@ -24279,7 +24624,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24291,7 +24636,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24304,7 +24649,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{255}
+	return file_messages_commands_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -24348,7 +24693,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24360,7 +24705,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24373,7 +24718,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{256}
+	return file_messages_commands_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -24422,7 +24767,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24434,7 +24779,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24447,7 +24792,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{257}
+	return file_messages_commands_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -24524,7 +24869,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24536,7 +24881,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24549,7 +24894,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{258}
+	return file_messages_commands_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -24578,7 +24923,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24590,7 +24935,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24603,7 +24948,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{259}
+	return file_messages_commands_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -24623,7 +24968,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[260]
+	mi := &file_messages_commands_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24635,7 +24980,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[260]
+	mi := &file_messages_commands_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24648,7 +24993,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{260}
+	return file_messages_commands_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -24671,7 +25016,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[261]
+	mi := &file_messages_commands_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24683,7 +25028,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[261]
+	mi := &file_messages_commands_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24696,7 +25041,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{261}
+	return file_messages_commands_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -24739,7 +25084,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[262]
+	mi := &file_messages_commands_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24751,7 +25096,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[262]
+	mi := &file_messages_commands_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24764,7 +25109,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{262}
+	return file_messages_commands_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -24786,6 +25131,118 @@ func (x *LeaseBlobs) GetDuration() int64 {
 		return x.Duration
 	}
 	return 0
+}
+
+type VisitsChanged_Hook struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	Call          []byte                 `protobuf:"bytes,2,opt,name=call,proto3" json:"call,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VisitsChanged_Hook) Reset() {
+	*x = VisitsChanged_Hook{}
+	mi := &file_messages_commands_proto_msgTypes[267]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VisitsChanged_Hook) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VisitsChanged_Hook) ProtoMessage() {}
+
+func (x *VisitsChanged_Hook) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[267]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VisitsChanged_Hook.ProtoReflect.Descriptor instead.
+func (*VisitsChanged_Hook) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{127, 0}
+}
+
+func (x *VisitsChanged_Hook) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *VisitsChanged_Hook) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+type VisitsChanged_Outcome struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Error         *ErrorInfo             `protobuf:"bytes,1,opt,name=error,proto3" json:"error,omitempty"`
+	Refused       []string               `protobuf:"bytes,2,rep,name=refused,proto3" json:"refused,omitempty"` // the IDs of the visits for which the actor has no room
+	Hooks         []*VisitsChanged_Hook  `protobuf:"bytes,3,rep,name=hooks,proto3" json:"hooks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VisitsChanged_Outcome) Reset() {
+	*x = VisitsChanged_Outcome{}
+	mi := &file_messages_commands_proto_msgTypes[268]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VisitsChanged_Outcome) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VisitsChanged_Outcome) ProtoMessage() {}
+
+func (x *VisitsChanged_Outcome) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[268]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VisitsChanged_Outcome.ProtoReflect.Descriptor instead.
+func (*VisitsChanged_Outcome) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{127, 1}
+}
+
+func (x *VisitsChanged_Outcome) GetError() *ErrorInfo {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+func (x *VisitsChanged_Outcome) GetRefused() []string {
+	if x != nil {
+		return x.Refused
+	}
+	return nil
+}
+
+func (x *VisitsChanged_Outcome) GetHooks() []*VisitsChanged_Hook {
+	if x != nil {
+		return x.Hooks
+	}
+	return nil
 }
 
 var File_messages_commands_proto protoreflect.FileDescriptor
@@ -24827,7 +25284,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\xe5\x1b\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\x84\x1c\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -24940,6 +25397,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06stalls\x18\xbc\x05 \x01(\rR\x06stalls\x12&\n" +
 	"\x0emethod_missing\x18\xd2\x06 \x01(\bR\rmethodMissing\x12\x19\n" +
 	"\aoverdue\x18\xc1\x05 \x01(\bR\aoverdue\x12\x1d\n" +
+	"\tshareable\x18\x88\b \x01(\bR\tshareable\x12\x1d\n" +
 	"\n" +
 	"has_result\x18  \x01(\bR\thasResult\x12\x1d\n" +
 	"\n" +
@@ -25451,7 +25909,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"ForgetNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
-	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\xec\x06\n" +
+	"\x04boot\x18\x02 \x01(\x04R\x04boot:\f\x8a\xb5\x18\b\b<\x10\x01\x18\x00 \x01\"\x8b\a\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -25481,7 +25939,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\brestarts\x18\x80\x05 \x03(\tR\brestarts\x12\x1a\n" +
 	"\bset_tags\x18\xd0\x05 \x03(\tR\asetTags\x12\x19\n" +
 	"\arestart\x18\x84\a \x01(\bR\arestart\x12\x18\n" +
-	"\x04cost\x18\xa2\a \x01(\x03H\x00R\x04cost\x88\x01\x01\x121\n" +
+	"\x04cost\x18\xa2\a \x01(\x03H\x00R\x04cost\x88\x01\x01\x12\x1d\n" +
+	"\tshareable\x18\x88\b \x01(\bR\tshareable\x121\n" +
 	"\amembers\x18\xe4\b \x03(\v2\x16.flow.v1.MemberOutcomeR\amembers:\f\x8a\xb5\x18\b\b\x06\x10\x01\x18\x00 \x01B\a\n" +
 	"\x05_costJ\x04\b\f\x10\r\"\xa8\x01\n" +
 	"\rMemberOutcome\x12*\n" +
@@ -25580,7 +26039,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xbc\v\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xcd\v\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -25632,7 +26091,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"latest_key\x18\x8f\a \x01(\x03R\tlatestKey\x12\x19\n" +
 	"\awebhook\x18\xb3\a \x01(\bR\awebhook\x12!\n" +
 	"\fgate_at_home\x18\xb4\a \x01(\bR\n" +
-	"gateAtHome\x12+\n" +
+	"gateAtHome\x12\x0f\n" +
+	"\x02on\x18\x88\b \x01(\tR\x02on\x12+\n" +
 	"\x06topics\x18\xc4\a \x03(\v2\x12.flow.v1.TopicHomeR\x06topics:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
@@ -25677,7 +26137,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	" \x01(\x04R\breleases\x12-\n" +
 	"\ainvited\x18\v \x03(\v2\x13.flow.v1.MovedActorR\ainvited\x12/\n" +
 	"\brecalled\x18\f \x03(\v2\x13.flow.v1.MovedActorR\brecalled\x12*\n" +
-	"\x05freed\x18\r \x03(\v2\x14.flow.v1.FreedPermitR\x05freed:\f\x8a\xb5\x18\b\b&\x10\x01\x18\x00 \x00\"\xfb\x01\n" +
+	"\x05freed\x18\r \x03(\v2\x14.flow.v1.FreedPermitR\x05freed:\f\x8a\xb5\x18\b\b&\x10\x01\x18\x00 \x00\"\xa3\x02\n" +
 	"\n" +
 	"MovedActor\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12&\n" +
@@ -25686,7 +26146,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06active\x18\x04 \x01(\x03R\x06active\x12\x16\n" +
 	"\x06paused\x18\x05 \x01(\bR\x06paused\x12\x1c\n" +
 	"\tcontinues\x18\x06 \x01(\bR\tcontinues\x12&\n" +
-	"\x04feed\x18\a \x01(\v2\x12.flow.v1.MovedFeedR\x04feed\x12#\n" +
+	"\x04feed\x18\a \x01(\v2\x12.flow.v1.MovedFeedR\x04feed\x12&\n" +
+	"\x06visits\x18( \x03(\v2\x0e.flow.v1.VisitR\x06visits\x12#\n" +
 	"\x03key\x18\b \x01(\v2\x11.flow.v1.MovedKeyR\x03key\"\xbd\x01\n" +
 	"\bMovedKey\x12\x16\n" +
 	"\x06paused\x18\x01 \x01(\bR\x06paused\x12%\n" +
@@ -25978,7 +26439,35 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\tadd_up_to\x18\a \x01(\rR\aaddUpTo\x12\x1b\n" +
 	"\tcreate_id\x18\b \x01(\tR\bcreateId\x12!\n" +
 	"\fcreate_state\x18\t \x01(\fR\vcreateState:\x15\x8a\xb5\x18\x11\b3\x10\x01\x18\x01 \x00*\areplaceB\r\n" +
-	"\v_expect_tag\"\x86\x01\n" +
+	"\v_expect_tag\"{\n" +
+	"\x05Visit\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
+	"\asubject\x18\x02 \x01(\tR\asubject\x12\x16\n" +
+	"\x06server\x18\x03 \x01(\tR\x06server\x12\x18\n" +
+	"\astarted\x18\x04 \x01(\x03R\astarted\x12\x16\n" +
+	"\x06hooked\x18\x05 \x01(\bR\x06hooked\"\x94\x01\n" +
+	"\fChangeVisits\x12\x16\n" +
+	"\x06server\x18\x01 \x01(\tR\x06server\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12,\n" +
+	"\x06actors\x18\x03 \x03(\v2\x14.flow.v1.ActorVisitsR\x06actors\x12\x18\n" +
+	"\aexpired\x18\x04 \x01(\bR\aexpired:\f\x8a\xb5\x18\b\bU\x10\x01\x18\x00 \x01\"\xb6\x01\n" +
+	"\vActorVisits\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
+	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12&\n" +
+	"\x06visits\x18\x04 \x03(\v2\x0e.flow.v1.VisitR\x06visits\x12\x16\n" +
+	"\x06erased\x18\x05 \x01(\x03R\x06erased\x12\x18\n" +
+	"\aversion\x18\x06 \x01(\x04R\aversion\"\x94\x02\n" +
+	"\rVisitsChanged\x126\n" +
+	"\x06actors\x18\x01 \x03(\v2\x1e.flow.v1.VisitsChanged.OutcomeR\x06actors\x12\x12\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\x1a4\n" +
+	"\x04Hook\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\x12\x12\n" +
+	"\x04call\x18\x02 \x01(\fR\x04call\x1a\x80\x01\n" +
+	"\aOutcome\x12(\n" +
+	"\x05error\x18\x01 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\x12\x18\n" +
+	"\arefused\x18\x02 \x03(\tR\arefused\x121\n" +
+	"\x05hooks\x18\x03 \x03(\v2\x1b.flow.v1.VisitsChanged.HookR\x05hooks\"\x86\x01\n" +
 	"\rRewriteActors\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1b\n" +
@@ -26759,7 +27248,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05field\x18\x02 \x01(\tR\x05field\x12\x12\n" +
 	"\x04line\x18\x03 \x01(\rR\x04line\x12\x16\n" +
-	"\x06column\x18\x04 \x01(\rR\x06column\"\x81\x04\n" +
+	"\x06column\x18\x04 \x01(\rR\x06column\"\xb3\x04\n" +
 	"\x05Reply\x12(\n" +
 	"\x05error\x18\x01 \x01(\v2\x12.flow.v1.ErrorInfoR\x05error\x12/\n" +
 	"\benqueued\x18\x02 \x01(\v2\x11.flow.v1.EnqueuedH\x00R\benqueued\x12,\n" +
@@ -26771,7 +27260,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bimported\x18\xea\x03 \x01(\v2\x16.flow.v1.ImportResultsH\x00R\bimported\x12)\n" +
 	"\x06ticked\x18J \x01(\v2\x0f.flow.v1.TickedH\x00R\x06ticked\x12-\n" +
 	"\x05blobs\x18\xdc\x01 \x01(\v2\x14.flow.v1.BlobRecordsH\x00R\x05blobs\x12\x16\n" +
-	"\x05state\x189 \x01(\fH\x00R\x05stateB\b\n" +
+	"\x05state\x189 \x01(\fH\x00R\x05state\x120\n" +
+	"\x06visits\x18Y \x01(\v2\x16.flow.v1.VisitsChangedH\x00R\x06visitsB\b\n" +
 	"\x06result\"3\n" +
 	"\aReplies\x12(\n" +
 	"\areplies\x18\x01 \x03(\v2\x0e.flow.v1.ReplyR\areplies\" \n" +
@@ -26818,7 +27308,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\amessage\x18\x04 \x01(\bR\amessage\x12\x16\n" +
 	"\x06cursor\x18\x05 \x01(\tR\x06cursor\x12\x16\n" +
 	"\x06before\x18\x06 \x01(\tR\x06before\x12\x14\n" +
-	"\x05place\x18\a \x01(\x04R\x05place\"\xfa\t\n" +
+	"\x05place\x18\a \x01(\x04R\x05place\"\xa3\n" +
+	"\n" +
 	"\x05Start\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -26866,7 +27357,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\brun_tags\x18\xd0\x05 \x01(\v2\x10.flow.v1.RunTagsR\arunTags\x12\x13\n" +
 	"\x04tags\x18\xd1\x05 \x03(\tR\x04tags\x12-\n" +
 	"\bspacings\x18\xf8\x05 \x03(\v2\x10.flow.v1.SpacingR\bspacings\x12/\n" +
-	"\achanges\x18\x8d\x06 \x03(\v2\x14.flow.v1.ValueChangeR\achanges:\x04\x90\xb5\x18\x01\"\x89\x01\n" +
+	"\achanges\x18\x8d\x06 \x03(\v2\x14.flow.v1.ValueChangeR\achanges\x12'\n" +
+	"\x06visits\x18\x88\b \x03(\v2\x0e.flow.v1.VisitR\x06visits:\x04\x90\xb5\x18\x01\"\x89\x01\n" +
 	"\aSpacing\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x1a\n" +
 	"\binterval\x18\x02 \x01(\x03R\binterval\x12\x1b\n" +
@@ -27148,305 +27640,311 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 264)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 270)
 var file_messages_commands_proto_goTypes = []any{
-	(CallState)(0),              // 0: flow.v1.CallState
-	(Hold)(0),                   // 1: flow.v1.Hold
-	(ArrivalState)(0),           // 2: flow.v1.ArrivalState
-	(PartKind)(0),               // 3: flow.v1.PartKind
-	(VariableSource)(0),         // 4: flow.v1.VariableSource
-	(SlotKind)(0),               // 5: flow.v1.SlotKind
-	(Outcome)(0),                // 6: flow.v1.Outcome
-	(RequestKind)(0),            // 7: flow.v1.RequestKind
-	(InputKind)(0),              // 8: flow.v1.InputKind
-	(CallRepair)(0),             // 9: flow.v1.CallRepair
-	(ErrorKind)(0),              // 10: flow.v1.ErrorKind
-	(ErrorCode)(0),              // 11: flow.v1.ErrorCode
-	(Again)(0),                  // 12: flow.v1.Again
-	(ImportOutcome)(0),          // 13: flow.v1.ImportOutcome
-	(*Arguments)(nil),           // 14: flow.v1.Arguments
-	(*NamedValue)(nil),          // 15: flow.v1.NamedValue
-	(*Failure)(nil),             // 16: flow.v1.Failure
-	(*Event)(nil),               // 17: flow.v1.Event
-	(*Call)(nil),                // 18: flow.v1.Call
-	(*LeasedBatch)(nil),         // 19: flow.v1.LeasedBatch
-	(*Charge)(nil),              // 20: flow.v1.Charge
-	(*RunTags)(nil),             // 21: flow.v1.RunTags
-	(*Step)(nil),                // 22: flow.v1.Step
-	(*Closure)(nil),             // 23: flow.v1.Closure
-	(*InheritedCode)(nil),       // 24: flow.v1.InheritedCode
-	(*Loop)(nil),                // 25: flow.v1.Loop
-	(*StepPolicy)(nil),          // 26: flow.v1.StepPolicy
-	(*Awaited)(nil),             // 27: flow.v1.Awaited
-	(*Arrival)(nil),             // 28: flow.v1.Arrival
-	(*Enqueue)(nil),             // 29: flow.v1.Enqueue
-	(*Arrive)(nil),              // 30: flow.v1.Arrive
-	(*Placeholder)(nil),         // 31: flow.v1.Placeholder
-	(*SendPlaceholder)(nil),     // 32: flow.v1.SendPlaceholder
-	(*ConfigureQueue)(nil),      // 33: flow.v1.ConfigureQueue
-	(*Binding)(nil),             // 34: flow.v1.Binding
-	(*Bind)(nil),                // 35: flow.v1.Bind
-	(*RemoveQueue)(nil),         // 36: flow.v1.RemoveQueue
-	(*Publish)(nil),             // 37: flow.v1.Publish
-	(*FanOut)(nil),              // 38: flow.v1.FanOut
-	(*Copy)(nil),                // 39: flow.v1.Copy
-	(*RedriveDead)(nil),         // 40: flow.v1.RedriveDead
-	(*DropDead)(nil),            // 41: flow.v1.DropDead
-	(*EditDead)(nil),            // 42: flow.v1.EditDead
-	(*Part)(nil),                // 43: flow.v1.Part
-	(*Evaluation)(nil),          // 44: flow.v1.Evaluation
-	(*Variable)(nil),            // 45: flow.v1.Variable
-	(*StartWorkflow)(nil),       // 46: flow.v1.StartWorkflow
-	(*Rerun)(nil),               // 47: flow.v1.Rerun
-	(*Place)(nil),               // 48: flow.v1.Place
-	(*Steer)(nil),               // 49: flow.v1.Steer
-	(*Answer)(nil),              // 50: flow.v1.Answer
-	(*Ask)(nil),                 // 51: flow.v1.Ask
-	(*AnswerSocket)(nil),        // 52: flow.v1.AnswerSocket
-	(*CopyAnswer)(nil),          // 53: flow.v1.CopyAnswer
-	(*ProbeAnswers)(nil),        // 54: flow.v1.ProbeAnswers
-	(*AnswerReceived)(nil),      // 55: flow.v1.AnswerReceived
-	(*BackfillShard)(nil),       // 56: flow.v1.BackfillShard
-	(*LendSlots)(nil),           // 57: flow.v1.LendSlots
-	(*CopySources)(nil),         // 58: flow.v1.CopySources
-	(*Undelivered)(nil),         // 59: flow.v1.Undelivered
-	(*BeginStep)(nil),           // 60: flow.v1.BeginStep
-	(*EndedStep)(nil),           // 61: flow.v1.EndedStep
-	(*ChildMetrics)(nil),        // 62: flow.v1.ChildMetrics
-	(*DiscardedAnswer)(nil),     // 63: flow.v1.DiscardedAnswer
-	(*Throttle)(nil),            // 64: flow.v1.Throttle
-	(*PutChunk)(nil),            // 65: flow.v1.PutChunk
-	(*EnqueueBatch)(nil),        // 66: flow.v1.EnqueueBatch
-	(*EnqueueLane)(nil),         // 67: flow.v1.EnqueueLane
-	(*Grant)(nil),               // 68: flow.v1.Grant
-	(*Revoke)(nil),              // 69: flow.v1.Revoke
-	(*EndSession)(nil),          // 70: flow.v1.EndSession
-	(*ExpireSlots)(nil),         // 71: flow.v1.ExpireSlots
-	(*ExpiredSlot)(nil),         // 72: flow.v1.ExpiredSlot
-	(*ForgetNode)(nil),          // 73: flow.v1.ForgetNode
-	(*Complete)(nil),            // 74: flow.v1.Complete
-	(*MemberOutcome)(nil),       // 75: flow.v1.MemberOutcome
-	(*Snooze)(nil),              // 76: flow.v1.Snooze
-	(*CompleteBatch)(nil),       // 77: flow.v1.CompleteBatch
-	(*Cancel)(nil),              // 78: flow.v1.Cancel
-	(*BlockParent)(nil),         // 79: flow.v1.BlockParent
-	(*Tick)(nil),                // 80: flow.v1.Tick
-	(*ClockGap)(nil),            // 81: flow.v1.ClockGap
-	(*SetDiskHold)(nil),         // 82: flow.v1.SetDiskHold
-	(*ConfigureProcessor)(nil),  // 83: flow.v1.ConfigureProcessor
-	(*MissingMethod)(nil),       // 84: flow.v1.MissingMethod
-	(*QueueRouting)(nil),        // 85: flow.v1.QueueRouting
-	(*QueueRoute)(nil),          // 86: flow.v1.QueueRoute
-	(*CanaryRoute)(nil),         // 87: flow.v1.CanaryRoute
-	(*RetainCode)(nil),          // 88: flow.v1.RetainCode
-	(*StoreCode)(nil),           // 89: flow.v1.StoreCode
-	(*PruneCode)(nil),           // 90: flow.v1.PruneCode
-	(*ConfigureSocket)(nil),     // 91: flow.v1.ConfigureSocket
-	(*TopicHome)(nil),           // 92: flow.v1.TopicHome
-	(*Route)(nil),               // 93: flow.v1.Route
-	(*ConfigureClass)(nil),      // 94: flow.v1.ConfigureClass
-	(*MoveActors)(nil),          // 95: flow.v1.MoveActors
-	(*MovedActor)(nil),          // 96: flow.v1.MovedActor
-	(*MovedKey)(nil),            // 97: flow.v1.MovedKey
-	(*LeftCalls)(nil),           // 98: flow.v1.LeftCalls
-	(*FreedPermit)(nil),         // 99: flow.v1.FreedPermit
-	(*MovedFeed)(nil),           // 100: flow.v1.MovedFeed
-	(*Stay)(nil),                // 101: flow.v1.Stay
-	(*SetLowSpace)(nil),         // 102: flow.v1.SetLowSpace
-	(*FindCycle)(nil),           // 103: flow.v1.FindCycle
-	(*Waiter)(nil),              // 104: flow.v1.Waiter
-	(*WantActor)(nil),           // 105: flow.v1.WantActor
-	(*FinishMove)(nil),          // 106: flow.v1.FinishMove
-	(*Schedule)(nil),            // 107: flow.v1.Schedule
-	(*ScheduleState)(nil),       // 108: flow.v1.ScheduleState
-	(*TickPeriod)(nil),          // 109: flow.v1.TickPeriod
-	(*Leap)(nil),                // 110: flow.v1.Leap
-	(*FireSchedule)(nil),        // 111: flow.v1.FireSchedule
-	(*NamedSchedule)(nil),       // 112: flow.v1.NamedSchedule
-	(*TickCall)(nil),            // 113: flow.v1.TickCall
-	(*ChangeSchedule)(nil),      // 114: flow.v1.ChangeSchedule
-	(*FireSchedules)(nil),       // 115: flow.v1.FireSchedules
-	(*NamedTick)(nil),           // 116: flow.v1.NamedTick
-	(*TransferSchedules)(nil),   // 117: flow.v1.TransferSchedules
-	(*Backfill)(nil),            // 118: flow.v1.Backfill
-	(*Ticked)(nil),              // 119: flow.v1.Ticked
-	(*Retention)(nil),           // 120: flow.v1.Retention
-	(*PlugTo)(nil),              // 121: flow.v1.PlugTo
-	(*PlugFrom)(nil),            // 122: flow.v1.PlugFrom
-	(*RemoveSocket)(nil),        // 123: flow.v1.RemoveSocket
-	(*MoveSink)(nil),            // 124: flow.v1.MoveSink
-	(*SinkMove)(nil),            // 125: flow.v1.SinkMove
-	(*RemoveSink)(nil),          // 126: flow.v1.RemoveSink
-	(*Ingest)(nil),              // 127: flow.v1.Ingest
-	(*IngestItem)(nil),          // 128: flow.v1.IngestItem
-	(*ForwardIngested)(nil),     // 129: flow.v1.ForwardIngested
-	(*RemoveSource)(nil),        // 130: flow.v1.RemoveSource
-	(*RemoveProcessor)(nil),     // 131: flow.v1.RemoveProcessor
-	(*Deliver)(nil),             // 132: flow.v1.Deliver
-	(*Parcel)(nil),              // 133: flow.v1.Parcel
-	(*Delivered)(nil),           // 134: flow.v1.Delivered
-	(*KeyRules)(nil),            // 135: flow.v1.KeyRules
-	(*ConfigureKey)(nil),        // 136: flow.v1.ConfigureKey
-	(*SetState)(nil),            // 137: flow.v1.SetState
-	(*RewriteActors)(nil),       // 138: flow.v1.RewriteActors
-	(*DeclaredIndex)(nil),       // 139: flow.v1.DeclaredIndex
-	(*IndexLoader)(nil),         // 140: flow.v1.IndexLoader
-	(*ConfigureIndexes)(nil),    // 141: flow.v1.ConfigureIndexes
-	(*PruneIndexes)(nil),        // 142: flow.v1.PruneIndexes
-	(*DeclaredLimit)(nil),       // 143: flow.v1.DeclaredLimit
-	(*ConfigureLimits)(nil),     // 144: flow.v1.ConfigureLimits
-	(*ChangePlaces)(nil),        // 145: flow.v1.ChangePlaces
-	(*PlaceChange)(nil),         // 146: flow.v1.PlaceChange
-	(*PlaceCaller)(nil),         // 147: flow.v1.PlaceCaller
-	(*StandIn)(nil),             // 148: flow.v1.StandIn
-	(*PlaceCost)(nil),           // 149: flow.v1.PlaceCost
-	(*PlacePause)(nil),          // 150: flow.v1.PlacePause
-	(*GrantPlaces)(nil),         // 151: flow.v1.GrantPlaces
-	(*PlaceGrant)(nil),          // 152: flow.v1.PlaceGrant
-	(*OverrideLimit)(nil),       // 153: flow.v1.OverrideLimit
-	(*PruneLimits)(nil),         // 154: flow.v1.PruneLimits
-	(*RemoveClass)(nil),         // 155: flow.v1.RemoveClass
-	(*Changes)(nil),             // 156: flow.v1.Changes
-	(*AskReply)(nil),            // 157: flow.v1.AskReply
-	(*JournalRef)(nil),          // 158: flow.v1.JournalRef
-	(*Reminder)(nil),            // 159: flow.v1.Reminder
-	(*Request)(nil),             // 160: flow.v1.Request
-	(*SendCall)(nil),            // 161: flow.v1.SendCall
-	(*AppendItems)(nil),         // 162: flow.v1.AppendItems
-	(*TurnInput)(nil),           // 163: flow.v1.TurnInput
-	(*Turn)(nil),                // 164: flow.v1.Turn
-	(*TurnStart)(nil),           // 165: flow.v1.TurnStart
-	(*StepStart)(nil),           // 166: flow.v1.StepStart
-	(*TurnOffer)(nil),           // 167: flow.v1.TurnOffer
-	(*Orphan)(nil),              // 168: flow.v1.Orphan
-	(*RerunCall)(nil),           // 169: flow.v1.RerunCall
-	(*Repetition)(nil),          // 170: flow.v1.Repetition
-	(*CopiedHead)(nil),          // 171: flow.v1.CopiedHead
-	(*CopiedRecorder)(nil),      // 172: flow.v1.CopiedRecorder
-	(*CopiedEntry)(nil),         // 173: flow.v1.CopiedEntry
-	(*CopiedPosition)(nil),      // 174: flow.v1.CopiedPosition
-	(*JournalPiece)(nil),        // 175: flow.v1.JournalPiece
-	(*SetHeir)(nil),             // 176: flow.v1.SetHeir
-	(*RewindCall)(nil),          // 177: flow.v1.RewindCall
-	(*RewindPlan)(nil),          // 178: flow.v1.RewindPlan
-	(*RepairCall)(nil),          // 179: flow.v1.RepairCall
-	(*ChildCommit)(nil),         // 180: flow.v1.ChildCommit
-	(*RepairedCall)(nil),        // 181: flow.v1.RepairedCall
-	(*RetryNow)(nil),            // 182: flow.v1.RetryNow
-	(*Resolution)(nil),          // 183: flow.v1.Resolution
-	(*EraseCalls)(nil),          // 184: flow.v1.EraseCalls
-	(*EraseActor)(nil),          // 185: flow.v1.EraseActor
-	(*EraseRemains)(nil),        // 186: flow.v1.EraseRemains
-	(*BeginErasure)(nil),        // 187: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),        // 188: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),       // 189: flow.v1.FinishErasure
-	(*RequestPurge)(nil),        // 190: flow.v1.RequestPurge
-	(*RecordPurge)(nil),         // 191: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil), // 192: flow.v1.RecordErasureBackup
-	(*Found)(nil),               // 193: flow.v1.Found
-	(*NodeInfo)(nil),            // 194: flow.v1.NodeInfo
-	(*NodeUp)(nil),              // 195: flow.v1.NodeUp
-	(*NodeDown)(nil),            // 196: flow.v1.NodeDown
-	(*NodeLinks)(nil),           // 197: flow.v1.NodeLinks
-	(*BeginRepair)(nil),         // 198: flow.v1.BeginRepair
-	(*EndRepair)(nil),           // 199: flow.v1.EndRepair
-	(*SetForming)(nil),          // 200: flow.v1.SetForming
-	(*NodeRemove)(nil),          // 201: flow.v1.NodeRemove
-	(*Rebalance)(nil),           // 202: flow.v1.Rebalance
-	(*Create)(nil),              // 203: flow.v1.Create
-	(*By)(nil),                  // 204: flow.v1.By
-	(*Function)(nil),            // 205: flow.v1.Function
-	(*Parameter)(nil),           // 206: flow.v1.Parameter
-	(*Update)(nil),              // 207: flow.v1.Update
-	(*Delete)(nil),              // 208: flow.v1.Delete
-	(*StoreCommit)(nil),         // 209: flow.v1.StoreCommit
-	(*DropRepository)(nil),      // 210: flow.v1.DropRepository
-	(*RecordLogin)(nil),         // 211: flow.v1.RecordLogin
-	(*RecordEdit)(nil),          // 212: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),      // 213: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),         // 214: flow.v1.ValuePeriod
-	(*ValueChange)(nil),         // 215: flow.v1.ValueChange
-	(*StagedSettings)(nil),      // 216: flow.v1.StagedSettings
-	(*Rollback)(nil),            // 217: flow.v1.Rollback
-	(*ExpectSocket)(nil),        // 218: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),      // 219: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),        // 220: flow.v1.DecideCanary
-	(*SetTargets)(nil),          // 221: flow.v1.SetTargets
-	(*SlotTarget)(nil),          // 222: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),        // 223: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),        // 224: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),         // 225: flow.v1.SocketPlace
-	(*Point)(nil),               // 226: flow.v1.Point
-	(*ModelChange)(nil),         // 227: flow.v1.ModelChange
-	(*Report)(nil),              // 228: flow.v1.Report
-	(*DeploymentReport)(nil),    // 229: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),          // 230: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),   // 231: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),   // 232: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),        // 233: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),     // 234: flow.v1.SetFeatureLevel
-	(*Replica)(nil),             // 235: flow.v1.Replica
-	(*GroupPlacement)(nil),      // 236: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),           // 237: flow.v1.ErrorInfo
-	(*Location)(nil),            // 238: flow.v1.Location
-	(*Reply)(nil),               // 239: flow.v1.Reply
-	(*Replies)(nil),             // 240: flow.v1.Replies
-	(*ChunkPut)(nil),            // 241: flow.v1.ChunkPut
-	(*Enqueued)(nil),            // 242: flow.v1.Enqueued
-	(*Changed)(nil),             // 243: flow.v1.Changed
-	(*Deliveries)(nil),          // 244: flow.v1.Deliveries
-	(*Completed)(nil),           // 245: flow.v1.Completed
-	(*CallReply)(nil),           // 246: flow.v1.CallReply
-	(*DeadLetter)(nil),          // 247: flow.v1.DeadLetter
-	(*Start)(nil),               // 248: flow.v1.Start
-	(*Spacing)(nil),             // 249: flow.v1.Spacing
-	(*Abort)(nil),               // 250: flow.v1.Abort
-	(*ImportActors)(nil),        // 251: flow.v1.ImportActors
-	(*ActorData)(nil),           // 252: flow.v1.ActorData
-	(*DueReminder)(nil),         // 253: flow.v1.DueReminder
-	(*ImportResult)(nil),        // 254: flow.v1.ImportResult
-	(*ImportResults)(nil),       // 255: flow.v1.ImportResults
-	(*ImportCounts)(nil),        // 256: flow.v1.ImportCounts
-	(*MapWrites)(nil),           // 257: flow.v1.MapWrites
-	(*MapEntry)(nil),            // 258: flow.v1.MapEntry
-	(*MapInfo)(nil),             // 259: flow.v1.MapInfo
-	(*MapRange)(nil),            // 260: flow.v1.MapRange
-	(*MapPage)(nil),             // 261: flow.v1.MapPage
-	(*Notified)(nil),            // 262: flow.v1.Notified
-	(*ItemsAdded)(nil),          // 263: flow.v1.ItemsAdded
-	(*Scheduled)(nil),           // 264: flow.v1.Scheduled
-	(*ScheduleDue)(nil),         // 265: flow.v1.ScheduleDue
-	(*Ended)(nil),               // 266: flow.v1.Ended
-	(*Manifest)(nil),            // 267: flow.v1.Manifest
-	(*AppSocket)(nil),           // 268: flow.v1.AppSocket
-	(*Progress)(nil),            // 269: flow.v1.Progress
-	(*BlobPlacement)(nil),       // 270: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),          // 271: flow.v1.BlobRecord
-	(*BlobRecords)(nil),         // 272: flow.v1.BlobRecords
-	(*PutBlobs)(nil),            // 273: flow.v1.PutBlobs
-	(*SealBlobs)(nil),           // 274: flow.v1.SealBlobs
-	(*SetUpload)(nil),           // 275: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),          // 276: flow.v1.LeaseBlobs
-	nil,                         // 277: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),           // 278: flow.v1.FunctionKind
-	(*Code)(nil),                // 279: flow.v1.Code
-	(*ExternalCode)(nil),        // 280: flow.v1.ExternalCode
-	(*Object)(nil),              // 281: flow.v1.Object
-	(*Setting)(nil),             // 282: flow.v1.Setting
-	(*Webhook)(nil),             // 283: flow.v1.Webhook
-	(ArgumentKind)(0),           // 284: flow.v1.ArgumentKind
-	(Kind)(0),                   // 285: flow.v1.Kind
-	(*StoredCommit)(nil),        // 286: flow.v1.StoredCommit
-	(*Socket)(nil),              // 287: flow.v1.Socket
-	(*BuildProblem)(nil),        // 288: flow.v1.BuildProblem
-	(*BackupStatus)(nil),        // 289: flow.v1.BackupStatus
+	(CallState)(0),                // 0: flow.v1.CallState
+	(Hold)(0),                     // 1: flow.v1.Hold
+	(ArrivalState)(0),             // 2: flow.v1.ArrivalState
+	(PartKind)(0),                 // 3: flow.v1.PartKind
+	(VariableSource)(0),           // 4: flow.v1.VariableSource
+	(SlotKind)(0),                 // 5: flow.v1.SlotKind
+	(Outcome)(0),                  // 6: flow.v1.Outcome
+	(RequestKind)(0),              // 7: flow.v1.RequestKind
+	(InputKind)(0),                // 8: flow.v1.InputKind
+	(CallRepair)(0),               // 9: flow.v1.CallRepair
+	(ErrorKind)(0),                // 10: flow.v1.ErrorKind
+	(ErrorCode)(0),                // 11: flow.v1.ErrorCode
+	(Again)(0),                    // 12: flow.v1.Again
+	(ImportOutcome)(0),            // 13: flow.v1.ImportOutcome
+	(*Arguments)(nil),             // 14: flow.v1.Arguments
+	(*NamedValue)(nil),            // 15: flow.v1.NamedValue
+	(*Failure)(nil),               // 16: flow.v1.Failure
+	(*Event)(nil),                 // 17: flow.v1.Event
+	(*Call)(nil),                  // 18: flow.v1.Call
+	(*LeasedBatch)(nil),           // 19: flow.v1.LeasedBatch
+	(*Charge)(nil),                // 20: flow.v1.Charge
+	(*RunTags)(nil),               // 21: flow.v1.RunTags
+	(*Step)(nil),                  // 22: flow.v1.Step
+	(*Closure)(nil),               // 23: flow.v1.Closure
+	(*InheritedCode)(nil),         // 24: flow.v1.InheritedCode
+	(*Loop)(nil),                  // 25: flow.v1.Loop
+	(*StepPolicy)(nil),            // 26: flow.v1.StepPolicy
+	(*Awaited)(nil),               // 27: flow.v1.Awaited
+	(*Arrival)(nil),               // 28: flow.v1.Arrival
+	(*Enqueue)(nil),               // 29: flow.v1.Enqueue
+	(*Arrive)(nil),                // 30: flow.v1.Arrive
+	(*Placeholder)(nil),           // 31: flow.v1.Placeholder
+	(*SendPlaceholder)(nil),       // 32: flow.v1.SendPlaceholder
+	(*ConfigureQueue)(nil),        // 33: flow.v1.ConfigureQueue
+	(*Binding)(nil),               // 34: flow.v1.Binding
+	(*Bind)(nil),                  // 35: flow.v1.Bind
+	(*RemoveQueue)(nil),           // 36: flow.v1.RemoveQueue
+	(*Publish)(nil),               // 37: flow.v1.Publish
+	(*FanOut)(nil),                // 38: flow.v1.FanOut
+	(*Copy)(nil),                  // 39: flow.v1.Copy
+	(*RedriveDead)(nil),           // 40: flow.v1.RedriveDead
+	(*DropDead)(nil),              // 41: flow.v1.DropDead
+	(*EditDead)(nil),              // 42: flow.v1.EditDead
+	(*Part)(nil),                  // 43: flow.v1.Part
+	(*Evaluation)(nil),            // 44: flow.v1.Evaluation
+	(*Variable)(nil),              // 45: flow.v1.Variable
+	(*StartWorkflow)(nil),         // 46: flow.v1.StartWorkflow
+	(*Rerun)(nil),                 // 47: flow.v1.Rerun
+	(*Place)(nil),                 // 48: flow.v1.Place
+	(*Steer)(nil),                 // 49: flow.v1.Steer
+	(*Answer)(nil),                // 50: flow.v1.Answer
+	(*Ask)(nil),                   // 51: flow.v1.Ask
+	(*AnswerSocket)(nil),          // 52: flow.v1.AnswerSocket
+	(*CopyAnswer)(nil),            // 53: flow.v1.CopyAnswer
+	(*ProbeAnswers)(nil),          // 54: flow.v1.ProbeAnswers
+	(*AnswerReceived)(nil),        // 55: flow.v1.AnswerReceived
+	(*BackfillShard)(nil),         // 56: flow.v1.BackfillShard
+	(*LendSlots)(nil),             // 57: flow.v1.LendSlots
+	(*CopySources)(nil),           // 58: flow.v1.CopySources
+	(*Undelivered)(nil),           // 59: flow.v1.Undelivered
+	(*BeginStep)(nil),             // 60: flow.v1.BeginStep
+	(*EndedStep)(nil),             // 61: flow.v1.EndedStep
+	(*ChildMetrics)(nil),          // 62: flow.v1.ChildMetrics
+	(*DiscardedAnswer)(nil),       // 63: flow.v1.DiscardedAnswer
+	(*Throttle)(nil),              // 64: flow.v1.Throttle
+	(*PutChunk)(nil),              // 65: flow.v1.PutChunk
+	(*EnqueueBatch)(nil),          // 66: flow.v1.EnqueueBatch
+	(*EnqueueLane)(nil),           // 67: flow.v1.EnqueueLane
+	(*Grant)(nil),                 // 68: flow.v1.Grant
+	(*Revoke)(nil),                // 69: flow.v1.Revoke
+	(*EndSession)(nil),            // 70: flow.v1.EndSession
+	(*ExpireSlots)(nil),           // 71: flow.v1.ExpireSlots
+	(*ExpiredSlot)(nil),           // 72: flow.v1.ExpiredSlot
+	(*ForgetNode)(nil),            // 73: flow.v1.ForgetNode
+	(*Complete)(nil),              // 74: flow.v1.Complete
+	(*MemberOutcome)(nil),         // 75: flow.v1.MemberOutcome
+	(*Snooze)(nil),                // 76: flow.v1.Snooze
+	(*CompleteBatch)(nil),         // 77: flow.v1.CompleteBatch
+	(*Cancel)(nil),                // 78: flow.v1.Cancel
+	(*BlockParent)(nil),           // 79: flow.v1.BlockParent
+	(*Tick)(nil),                  // 80: flow.v1.Tick
+	(*ClockGap)(nil),              // 81: flow.v1.ClockGap
+	(*SetDiskHold)(nil),           // 82: flow.v1.SetDiskHold
+	(*ConfigureProcessor)(nil),    // 83: flow.v1.ConfigureProcessor
+	(*MissingMethod)(nil),         // 84: flow.v1.MissingMethod
+	(*QueueRouting)(nil),          // 85: flow.v1.QueueRouting
+	(*QueueRoute)(nil),            // 86: flow.v1.QueueRoute
+	(*CanaryRoute)(nil),           // 87: flow.v1.CanaryRoute
+	(*RetainCode)(nil),            // 88: flow.v1.RetainCode
+	(*StoreCode)(nil),             // 89: flow.v1.StoreCode
+	(*PruneCode)(nil),             // 90: flow.v1.PruneCode
+	(*ConfigureSocket)(nil),       // 91: flow.v1.ConfigureSocket
+	(*TopicHome)(nil),             // 92: flow.v1.TopicHome
+	(*Route)(nil),                 // 93: flow.v1.Route
+	(*ConfigureClass)(nil),        // 94: flow.v1.ConfigureClass
+	(*MoveActors)(nil),            // 95: flow.v1.MoveActors
+	(*MovedActor)(nil),            // 96: flow.v1.MovedActor
+	(*MovedKey)(nil),              // 97: flow.v1.MovedKey
+	(*LeftCalls)(nil),             // 98: flow.v1.LeftCalls
+	(*FreedPermit)(nil),           // 99: flow.v1.FreedPermit
+	(*MovedFeed)(nil),             // 100: flow.v1.MovedFeed
+	(*Stay)(nil),                  // 101: flow.v1.Stay
+	(*SetLowSpace)(nil),           // 102: flow.v1.SetLowSpace
+	(*FindCycle)(nil),             // 103: flow.v1.FindCycle
+	(*Waiter)(nil),                // 104: flow.v1.Waiter
+	(*WantActor)(nil),             // 105: flow.v1.WantActor
+	(*FinishMove)(nil),            // 106: flow.v1.FinishMove
+	(*Schedule)(nil),              // 107: flow.v1.Schedule
+	(*ScheduleState)(nil),         // 108: flow.v1.ScheduleState
+	(*TickPeriod)(nil),            // 109: flow.v1.TickPeriod
+	(*Leap)(nil),                  // 110: flow.v1.Leap
+	(*FireSchedule)(nil),          // 111: flow.v1.FireSchedule
+	(*NamedSchedule)(nil),         // 112: flow.v1.NamedSchedule
+	(*TickCall)(nil),              // 113: flow.v1.TickCall
+	(*ChangeSchedule)(nil),        // 114: flow.v1.ChangeSchedule
+	(*FireSchedules)(nil),         // 115: flow.v1.FireSchedules
+	(*NamedTick)(nil),             // 116: flow.v1.NamedTick
+	(*TransferSchedules)(nil),     // 117: flow.v1.TransferSchedules
+	(*Backfill)(nil),              // 118: flow.v1.Backfill
+	(*Ticked)(nil),                // 119: flow.v1.Ticked
+	(*Retention)(nil),             // 120: flow.v1.Retention
+	(*PlugTo)(nil),                // 121: flow.v1.PlugTo
+	(*PlugFrom)(nil),              // 122: flow.v1.PlugFrom
+	(*RemoveSocket)(nil),          // 123: flow.v1.RemoveSocket
+	(*MoveSink)(nil),              // 124: flow.v1.MoveSink
+	(*SinkMove)(nil),              // 125: flow.v1.SinkMove
+	(*RemoveSink)(nil),            // 126: flow.v1.RemoveSink
+	(*Ingest)(nil),                // 127: flow.v1.Ingest
+	(*IngestItem)(nil),            // 128: flow.v1.IngestItem
+	(*ForwardIngested)(nil),       // 129: flow.v1.ForwardIngested
+	(*RemoveSource)(nil),          // 130: flow.v1.RemoveSource
+	(*RemoveProcessor)(nil),       // 131: flow.v1.RemoveProcessor
+	(*Deliver)(nil),               // 132: flow.v1.Deliver
+	(*Parcel)(nil),                // 133: flow.v1.Parcel
+	(*Delivered)(nil),             // 134: flow.v1.Delivered
+	(*KeyRules)(nil),              // 135: flow.v1.KeyRules
+	(*ConfigureKey)(nil),          // 136: flow.v1.ConfigureKey
+	(*SetState)(nil),              // 137: flow.v1.SetState
+	(*Visit)(nil),                 // 138: flow.v1.Visit
+	(*ChangeVisits)(nil),          // 139: flow.v1.ChangeVisits
+	(*ActorVisits)(nil),           // 140: flow.v1.ActorVisits
+	(*VisitsChanged)(nil),         // 141: flow.v1.VisitsChanged
+	(*RewriteActors)(nil),         // 142: flow.v1.RewriteActors
+	(*DeclaredIndex)(nil),         // 143: flow.v1.DeclaredIndex
+	(*IndexLoader)(nil),           // 144: flow.v1.IndexLoader
+	(*ConfigureIndexes)(nil),      // 145: flow.v1.ConfigureIndexes
+	(*PruneIndexes)(nil),          // 146: flow.v1.PruneIndexes
+	(*DeclaredLimit)(nil),         // 147: flow.v1.DeclaredLimit
+	(*ConfigureLimits)(nil),       // 148: flow.v1.ConfigureLimits
+	(*ChangePlaces)(nil),          // 149: flow.v1.ChangePlaces
+	(*PlaceChange)(nil),           // 150: flow.v1.PlaceChange
+	(*PlaceCaller)(nil),           // 151: flow.v1.PlaceCaller
+	(*StandIn)(nil),               // 152: flow.v1.StandIn
+	(*PlaceCost)(nil),             // 153: flow.v1.PlaceCost
+	(*PlacePause)(nil),            // 154: flow.v1.PlacePause
+	(*GrantPlaces)(nil),           // 155: flow.v1.GrantPlaces
+	(*PlaceGrant)(nil),            // 156: flow.v1.PlaceGrant
+	(*OverrideLimit)(nil),         // 157: flow.v1.OverrideLimit
+	(*PruneLimits)(nil),           // 158: flow.v1.PruneLimits
+	(*RemoveClass)(nil),           // 159: flow.v1.RemoveClass
+	(*Changes)(nil),               // 160: flow.v1.Changes
+	(*AskReply)(nil),              // 161: flow.v1.AskReply
+	(*JournalRef)(nil),            // 162: flow.v1.JournalRef
+	(*Reminder)(nil),              // 163: flow.v1.Reminder
+	(*Request)(nil),               // 164: flow.v1.Request
+	(*SendCall)(nil),              // 165: flow.v1.SendCall
+	(*AppendItems)(nil),           // 166: flow.v1.AppendItems
+	(*TurnInput)(nil),             // 167: flow.v1.TurnInput
+	(*Turn)(nil),                  // 168: flow.v1.Turn
+	(*TurnStart)(nil),             // 169: flow.v1.TurnStart
+	(*StepStart)(nil),             // 170: flow.v1.StepStart
+	(*TurnOffer)(nil),             // 171: flow.v1.TurnOffer
+	(*Orphan)(nil),                // 172: flow.v1.Orphan
+	(*RerunCall)(nil),             // 173: flow.v1.RerunCall
+	(*Repetition)(nil),            // 174: flow.v1.Repetition
+	(*CopiedHead)(nil),            // 175: flow.v1.CopiedHead
+	(*CopiedRecorder)(nil),        // 176: flow.v1.CopiedRecorder
+	(*CopiedEntry)(nil),           // 177: flow.v1.CopiedEntry
+	(*CopiedPosition)(nil),        // 178: flow.v1.CopiedPosition
+	(*JournalPiece)(nil),          // 179: flow.v1.JournalPiece
+	(*SetHeir)(nil),               // 180: flow.v1.SetHeir
+	(*RewindCall)(nil),            // 181: flow.v1.RewindCall
+	(*RewindPlan)(nil),            // 182: flow.v1.RewindPlan
+	(*RepairCall)(nil),            // 183: flow.v1.RepairCall
+	(*ChildCommit)(nil),           // 184: flow.v1.ChildCommit
+	(*RepairedCall)(nil),          // 185: flow.v1.RepairedCall
+	(*RetryNow)(nil),              // 186: flow.v1.RetryNow
+	(*Resolution)(nil),            // 187: flow.v1.Resolution
+	(*EraseCalls)(nil),            // 188: flow.v1.EraseCalls
+	(*EraseActor)(nil),            // 189: flow.v1.EraseActor
+	(*EraseRemains)(nil),          // 190: flow.v1.EraseRemains
+	(*BeginErasure)(nil),          // 191: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),          // 192: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),         // 193: flow.v1.FinishErasure
+	(*RequestPurge)(nil),          // 194: flow.v1.RequestPurge
+	(*RecordPurge)(nil),           // 195: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil),   // 196: flow.v1.RecordErasureBackup
+	(*Found)(nil),                 // 197: flow.v1.Found
+	(*NodeInfo)(nil),              // 198: flow.v1.NodeInfo
+	(*NodeUp)(nil),                // 199: flow.v1.NodeUp
+	(*NodeDown)(nil),              // 200: flow.v1.NodeDown
+	(*NodeLinks)(nil),             // 201: flow.v1.NodeLinks
+	(*BeginRepair)(nil),           // 202: flow.v1.BeginRepair
+	(*EndRepair)(nil),             // 203: flow.v1.EndRepair
+	(*SetForming)(nil),            // 204: flow.v1.SetForming
+	(*NodeRemove)(nil),            // 205: flow.v1.NodeRemove
+	(*Rebalance)(nil),             // 206: flow.v1.Rebalance
+	(*Create)(nil),                // 207: flow.v1.Create
+	(*By)(nil),                    // 208: flow.v1.By
+	(*Function)(nil),              // 209: flow.v1.Function
+	(*Parameter)(nil),             // 210: flow.v1.Parameter
+	(*Update)(nil),                // 211: flow.v1.Update
+	(*Delete)(nil),                // 212: flow.v1.Delete
+	(*StoreCommit)(nil),           // 213: flow.v1.StoreCommit
+	(*DropRepository)(nil),        // 214: flow.v1.DropRepository
+	(*RecordLogin)(nil),           // 215: flow.v1.RecordLogin
+	(*RecordEdit)(nil),            // 216: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),        // 217: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),           // 218: flow.v1.ValuePeriod
+	(*ValueChange)(nil),           // 219: flow.v1.ValueChange
+	(*StagedSettings)(nil),        // 220: flow.v1.StagedSettings
+	(*Rollback)(nil),              // 221: flow.v1.Rollback
+	(*ExpectSocket)(nil),          // 222: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),        // 223: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),          // 224: flow.v1.DecideCanary
+	(*SetTargets)(nil),            // 225: flow.v1.SetTargets
+	(*SlotTarget)(nil),            // 226: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),          // 227: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),          // 228: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),           // 229: flow.v1.SocketPlace
+	(*Point)(nil),                 // 230: flow.v1.Point
+	(*ModelChange)(nil),           // 231: flow.v1.ModelChange
+	(*Report)(nil),                // 232: flow.v1.Report
+	(*DeploymentReport)(nil),      // 233: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),            // 234: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),     // 235: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),     // 236: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),          // 237: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),       // 238: flow.v1.SetFeatureLevel
+	(*Replica)(nil),               // 239: flow.v1.Replica
+	(*GroupPlacement)(nil),        // 240: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),             // 241: flow.v1.ErrorInfo
+	(*Location)(nil),              // 242: flow.v1.Location
+	(*Reply)(nil),                 // 243: flow.v1.Reply
+	(*Replies)(nil),               // 244: flow.v1.Replies
+	(*ChunkPut)(nil),              // 245: flow.v1.ChunkPut
+	(*Enqueued)(nil),              // 246: flow.v1.Enqueued
+	(*Changed)(nil),               // 247: flow.v1.Changed
+	(*Deliveries)(nil),            // 248: flow.v1.Deliveries
+	(*Completed)(nil),             // 249: flow.v1.Completed
+	(*CallReply)(nil),             // 250: flow.v1.CallReply
+	(*DeadLetter)(nil),            // 251: flow.v1.DeadLetter
+	(*Start)(nil),                 // 252: flow.v1.Start
+	(*Spacing)(nil),               // 253: flow.v1.Spacing
+	(*Abort)(nil),                 // 254: flow.v1.Abort
+	(*ImportActors)(nil),          // 255: flow.v1.ImportActors
+	(*ActorData)(nil),             // 256: flow.v1.ActorData
+	(*DueReminder)(nil),           // 257: flow.v1.DueReminder
+	(*ImportResult)(nil),          // 258: flow.v1.ImportResult
+	(*ImportResults)(nil),         // 259: flow.v1.ImportResults
+	(*ImportCounts)(nil),          // 260: flow.v1.ImportCounts
+	(*MapWrites)(nil),             // 261: flow.v1.MapWrites
+	(*MapEntry)(nil),              // 262: flow.v1.MapEntry
+	(*MapInfo)(nil),               // 263: flow.v1.MapInfo
+	(*MapRange)(nil),              // 264: flow.v1.MapRange
+	(*MapPage)(nil),               // 265: flow.v1.MapPage
+	(*Notified)(nil),              // 266: flow.v1.Notified
+	(*ItemsAdded)(nil),            // 267: flow.v1.ItemsAdded
+	(*Scheduled)(nil),             // 268: flow.v1.Scheduled
+	(*ScheduleDue)(nil),           // 269: flow.v1.ScheduleDue
+	(*Ended)(nil),                 // 270: flow.v1.Ended
+	(*Manifest)(nil),              // 271: flow.v1.Manifest
+	(*AppSocket)(nil),             // 272: flow.v1.AppSocket
+	(*Progress)(nil),              // 273: flow.v1.Progress
+	(*BlobPlacement)(nil),         // 274: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),            // 275: flow.v1.BlobRecord
+	(*BlobRecords)(nil),           // 276: flow.v1.BlobRecords
+	(*PutBlobs)(nil),              // 277: flow.v1.PutBlobs
+	(*SealBlobs)(nil),             // 278: flow.v1.SealBlobs
+	(*SetUpload)(nil),             // 279: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),            // 280: flow.v1.LeaseBlobs
+	(*VisitsChanged_Hook)(nil),    // 281: flow.v1.VisitsChanged.Hook
+	(*VisitsChanged_Outcome)(nil), // 282: flow.v1.VisitsChanged.Outcome
+	nil,                           // 283: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),             // 284: flow.v1.FunctionKind
+	(*Code)(nil),                  // 285: flow.v1.Code
+	(*ExternalCode)(nil),          // 286: flow.v1.ExternalCode
+	(*Object)(nil),                // 287: flow.v1.Object
+	(*Setting)(nil),               // 288: flow.v1.Setting
+	(*Webhook)(nil),               // 289: flow.v1.Webhook
+	(ArgumentKind)(0),             // 290: flow.v1.ArgumentKind
+	(Kind)(0),                     // 291: flow.v1.Kind
+	(*StoredCommit)(nil),          // 292: flow.v1.StoredCommit
+	(*Socket)(nil),                // 293: flow.v1.Socket
+	(*BuildProblem)(nil),          // 294: flow.v1.BuildProblem
+	(*BackupStatus)(nil),          // 295: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	22,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	278, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	284, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
 	26,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
 	21,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
 	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
@@ -27454,13 +27952,13 @@ var file_messages_commands_proto_depIdxs = []int32{
 	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
 	20,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
 	19,  // 11: flow.v1.Call.leased_batch:type_name -> flow.v1.LeasedBatch
-	269, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	273, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
 	16,  // 13: flow.v1.Call.last_error:type_name -> flow.v1.Failure
 	16,  // 14: flow.v1.Call.error:type_name -> flow.v1.Failure
 	14,  // 15: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
 	27,  // 16: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
 	47,  // 17: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
-	279, // 18: flow.v1.LeasedBatch.code:type_name -> flow.v1.Code
+	285, // 18: flow.v1.LeasedBatch.code:type_name -> flow.v1.Code
 	26,  // 19: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
 	25,  // 20: flow.v1.Step.loop:type_name -> flow.v1.Loop
 	24,  // 21: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
@@ -27499,12 +27997,12 @@ var file_messages_commands_proto_depIdxs = []int32{
 	50,  // 54: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
 	29,  // 55: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
 	120, // 56: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	163, // 57: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	167, // 57: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
 	29,  // 58: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	244, // 59: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	248, // 59: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
 	29,  // 60: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
 	22,  // 61: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	279, // 62: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	285, // 62: flow.v1.BeginStep.code:type_name -> flow.v1.Code
 	22,  // 63: flow.v1.EndedStep.step:type_name -> flow.v1.Step
 	0,   // 64: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
 	16,  // 65: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
@@ -27519,28 +28017,28 @@ var file_messages_commands_proto_depIdxs = []int32{
 	6,   // 74: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
 	16,  // 75: flow.v1.Complete.failure:type_name -> flow.v1.Failure
 	15,  // 76: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	156, // 77: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	160, // 77: flow.v1.Complete.changes:type_name -> flow.v1.Changes
 	76,  // 78: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	269, // 79: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	273, // 79: flow.v1.Complete.progress:type_name -> flow.v1.Progress
 	75,  // 80: flow.v1.Complete.members:type_name -> flow.v1.MemberOutcome
 	6,   // 81: flow.v1.MemberOutcome.outcome:type_name -> flow.v1.Outcome
 	16,  // 82: flow.v1.MemberOutcome.failure:type_name -> flow.v1.Failure
 	76,  // 83: flow.v1.MemberOutcome.snooze:type_name -> flow.v1.Snooze
 	74,  // 84: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	279, // 85: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	285, // 85: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
 	87,  // 86: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
 	85,  // 87: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
 	84,  // 88: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	214, // 89: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	218, // 89: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
 	86,  // 90: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
 	86,  // 91: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	279, // 92: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	285, // 92: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
 	121, // 93: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
 	122, // 94: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	206, // 95: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	210, // 95: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
 	120, // 96: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
 	107, // 97: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	278, // 98: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	284, // 98: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
 	135, // 99: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	93,  // 100: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
 	92,  // 101: flow.v1.ConfigureSocket.topics:type_name -> flow.v1.TopicHome
@@ -27552,206 +28050,214 @@ var file_messages_commands_proto_depIdxs = []int32{
 	96,  // 107: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
 	96,  // 108: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
 	99,  // 109: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
-	252, // 110: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	256, // 110: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
 	100, // 111: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
-	97,  // 112: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
-	98,  // 113: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
-	101, // 114: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
-	104, // 115: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
-	107, // 116: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	110, // 117: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	109, // 118: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 119: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	113, // 120: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	109, // 121: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 122: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	112, // 123: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	116, // 124: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	113, // 125: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	112, // 126: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	237, // 127: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	125, // 128: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	128, // 129: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	29,  // 130: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	66,  // 131: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	37,  // 132: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	128, // 133: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	133, // 134: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	140, // 135: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	139, // 136: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	204, // 137: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	143, // 138: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	146, // 139: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
-	148, // 140: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
-	148, // 141: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
-	149, // 142: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
-	150, // 143: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
-	147, // 144: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
-	152, // 145: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
-	20,  // 146: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
-	152, // 147: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
-	20,  // 148: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
-	204, // 149: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	160, // 150: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	159, // 151: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	257, // 152: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	27,  // 153: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 154: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	158, // 155: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	158, // 156: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	158, // 157: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	157, // 158: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	63,  // 159: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	158, // 160: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 161: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 162: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 163: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	26,  // 164: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 165: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	29,  // 166: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	22,  // 167: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	279, // 168: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	170, // 169: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
-	8,   // 170: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 171: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 172: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	163, // 173: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	160, // 174: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	63,  // 175: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	158, // 176: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	27,  // 177: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	164, // 178: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	164, // 179: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	166, // 180: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	278, // 181: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	167, // 182: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	21,  // 183: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	29,  // 184: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	278, // 185: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
-	171, // 186: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
-	279, // 187: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
-	172, // 188: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
-	14,  // 189: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
-	163, // 190: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
-	164, // 191: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
-	163, // 192: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
-	174, // 193: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
-	173, // 194: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
-	180, // 195: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 196: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	178, // 197: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	188, // 198: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	204, // 199: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	194, // 200: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	277, // 201: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	280, // 202: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	280, // 203: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	194, // 204: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	281, // 205: flow.v1.Create.object:type_name -> flow.v1.Object
-	205, // 206: flow.v1.Create.functions:type_name -> flow.v1.Function
-	268, // 207: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	204, // 208: flow.v1.Create.by:type_name -> flow.v1.By
-	206, // 209: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	278, // 210: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	282, // 211: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	283, // 212: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	284, // 213: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	285, // 214: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	281, // 215: flow.v1.Update.object:type_name -> flow.v1.Object
-	205, // 216: flow.v1.Update.functions:type_name -> flow.v1.Function
-	268, // 217: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	204, // 218: flow.v1.Update.by:type_name -> flow.v1.By
-	216, // 219: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	285, // 220: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	204, // 221: flow.v1.Delete.by:type_name -> flow.v1.By
-	286, // 222: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	204, // 223: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	204, // 224: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	204, // 225: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	285, // 226: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	256, // 227: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	204, // 228: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	237, // 229: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	214, // 230: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	205, // 231: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	215, // 232: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	287, // 233: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	287, // 234: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	216, // 235: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	204, // 236: flow.v1.Rollback.by:type_name -> flow.v1.By
-	204, // 237: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	222, // 238: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	227, // 239: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	204, // 240: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	225, // 241: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	226, // 242: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	203, // 243: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	207, // 244: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	208, // 245: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	229, // 246: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	281, // 247: flow.v1.Report.workers:type_name -> flow.v1.Object
-	267, // 248: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	288, // 249: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	267, // 250: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	235, // 251: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	289, // 252: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	235, // 253: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 254: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	238, // 255: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 256: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	237, // 257: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	242, // 258: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	243, // 259: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	245, // 260: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	246, // 261: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	240, // 262: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	241, // 263: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	255, // 264: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	119, // 265: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	272, // 266: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	239, // 267: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 268: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	244, // 269: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	281, // 270: flow.v1.Changed.object:type_name -> flow.v1.Object
-	244, // 271: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	281, // 272: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 273: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 274: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	178, // 275: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	181, // 276: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 277: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 278: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 279: flow.v1.Start.again:type_name -> flow.v1.Again
-	279, // 280: flow.v1.Start.code:type_name -> flow.v1.Code
-	278, // 281: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	165, // 282: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	259, // 283: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	21,  // 284: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	249, // 285: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	215, // 286: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	252, // 287: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	253, // 288: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	257, // 289: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 290: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	254, // 291: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	258, // 292: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	258, // 293: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	108, // 294: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 295: flow.v1.Ended.call:type_name -> flow.v1.Call
-	205, // 296: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	268, // 297: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	267, // 298: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	287, // 299: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	270, // 300: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	270, // 301: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	271, // 302: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	271, // 303: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	271, // 304: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	305, // [305:305] is the sub-list for method output_type
-	305, // [305:305] is the sub-list for method input_type
-	305, // [305:305] is the sub-list for extension type_name
-	305, // [305:305] is the sub-list for extension extendee
-	0,   // [0:305] is the sub-list for field type_name
+	138, // 112: flow.v1.MovedActor.visits:type_name -> flow.v1.Visit
+	97,  // 113: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
+	98,  // 114: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
+	101, // 115: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
+	104, // 116: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
+	107, // 117: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	110, // 118: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	109, // 119: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 120: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	113, // 121: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	109, // 122: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 123: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	112, // 124: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	116, // 125: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	113, // 126: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	112, // 127: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	241, // 128: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	125, // 129: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	128, // 130: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	29,  // 131: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	66,  // 132: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	37,  // 133: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	128, // 134: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	133, // 135: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	140, // 136: flow.v1.ChangeVisits.actors:type_name -> flow.v1.ActorVisits
+	138, // 137: flow.v1.ActorVisits.visits:type_name -> flow.v1.Visit
+	282, // 138: flow.v1.VisitsChanged.actors:type_name -> flow.v1.VisitsChanged.Outcome
+	144, // 139: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	143, // 140: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	208, // 141: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	147, // 142: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	150, // 143: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
+	152, // 144: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
+	152, // 145: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
+	153, // 146: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
+	154, // 147: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
+	151, // 148: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
+	156, // 149: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
+	20,  // 150: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
+	156, // 151: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
+	20,  // 152: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
+	208, // 153: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	164, // 154: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	163, // 155: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	261, // 156: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	27,  // 157: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 158: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	162, // 159: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	162, // 160: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	162, // 161: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	161, // 162: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	63,  // 163: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	162, // 164: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 165: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 166: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 167: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	26,  // 168: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 169: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	29,  // 170: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	22,  // 171: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	285, // 172: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	174, // 173: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	8,   // 174: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 175: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 176: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	167, // 177: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	164, // 178: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	63,  // 179: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	162, // 180: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	27,  // 181: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	168, // 182: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	168, // 183: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	170, // 184: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	284, // 185: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	171, // 186: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	21,  // 187: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	29,  // 188: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	284, // 189: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	175, // 190: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	285, // 191: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	176, // 192: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 193: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	167, // 194: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	168, // 195: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	167, // 196: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	178, // 197: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	177, // 198: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	184, // 199: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 200: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	182, // 201: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	192, // 202: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	208, // 203: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	198, // 204: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	283, // 205: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	286, // 206: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	286, // 207: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	198, // 208: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	287, // 209: flow.v1.Create.object:type_name -> flow.v1.Object
+	209, // 210: flow.v1.Create.functions:type_name -> flow.v1.Function
+	272, // 211: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	208, // 212: flow.v1.Create.by:type_name -> flow.v1.By
+	210, // 213: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	284, // 214: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	288, // 215: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	289, // 216: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	290, // 217: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	291, // 218: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	287, // 219: flow.v1.Update.object:type_name -> flow.v1.Object
+	209, // 220: flow.v1.Update.functions:type_name -> flow.v1.Function
+	272, // 221: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	208, // 222: flow.v1.Update.by:type_name -> flow.v1.By
+	220, // 223: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	291, // 224: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	208, // 225: flow.v1.Delete.by:type_name -> flow.v1.By
+	292, // 226: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	208, // 227: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	208, // 228: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	208, // 229: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	291, // 230: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	260, // 231: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	208, // 232: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	241, // 233: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	218, // 234: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	209, // 235: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	219, // 236: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	293, // 237: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	293, // 238: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	220, // 239: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	208, // 240: flow.v1.Rollback.by:type_name -> flow.v1.By
+	208, // 241: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	226, // 242: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	231, // 243: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	208, // 244: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	229, // 245: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	230, // 246: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	207, // 247: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	211, // 248: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	212, // 249: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	233, // 250: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	287, // 251: flow.v1.Report.workers:type_name -> flow.v1.Object
+	271, // 252: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	294, // 253: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	271, // 254: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	239, // 255: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	295, // 256: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	239, // 257: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 258: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	242, // 259: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 260: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	241, // 261: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	246, // 262: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	247, // 263: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	249, // 264: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	250, // 265: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	244, // 266: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	245, // 267: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	259, // 268: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	119, // 269: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	276, // 270: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	141, // 271: flow.v1.Reply.visits:type_name -> flow.v1.VisitsChanged
+	243, // 272: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 273: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	248, // 274: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	287, // 275: flow.v1.Changed.object:type_name -> flow.v1.Object
+	248, // 276: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	287, // 277: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 278: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 279: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	182, // 280: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	185, // 281: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 282: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 283: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 284: flow.v1.Start.again:type_name -> flow.v1.Again
+	285, // 285: flow.v1.Start.code:type_name -> flow.v1.Code
+	284, // 286: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	169, // 287: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	263, // 288: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	21,  // 289: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	253, // 290: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	219, // 291: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	138, // 292: flow.v1.Start.visits:type_name -> flow.v1.Visit
+	256, // 293: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	257, // 294: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	261, // 295: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 296: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	258, // 297: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	262, // 298: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	262, // 299: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	108, // 300: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 301: flow.v1.Ended.call:type_name -> flow.v1.Call
+	209, // 302: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	272, // 303: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	271, // 304: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	293, // 305: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	274, // 306: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	274, // 307: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	275, // 308: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	275, // 309: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	275, // 310: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	241, // 311: flow.v1.VisitsChanged.Outcome.error:type_name -> flow.v1.ErrorInfo
+	281, // 312: flow.v1.VisitsChanged.Outcome.hooks:type_name -> flow.v1.VisitsChanged.Hook
+	313, // [313:313] is the sub-list for method output_type
+	313, // [313:313] is the sub-list for method input_type
+	313, // [313:313] is the sub-list for extension type_name
+	313, // [313:313] is the sub-list for extension extendee
+	0,   // [0:313] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -27776,7 +28282,7 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[121].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[122].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[123].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[132].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[136].OneofWrappers = []any{
 		(*PlaceChange_Wanted)(nil),
 		(*PlaceChange_Recounted)(nil),
 		(*PlaceChange_Started)(nil),
@@ -27788,17 +28294,17 @@ func file_messages_commands_proto_init() {
 		(*PlaceChange_Erased)(nil),
 		(*PlaceChange_Blocked)(nil),
 	}
-	file_messages_commands_proto_msgTypes[134].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[139].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[142].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[138].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[143].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[146].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[147].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[213].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[150].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[151].OneofWrappers = []any{}
+	file_messages_commands_proto_msgTypes[217].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[225].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[229].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -27809,6 +28315,7 @@ func file_messages_commands_proto_init() {
 		(*Reply_Ticked)(nil),
 		(*Reply_Blobs)(nil),
 		(*Reply_State)(nil),
+		(*Reply_Visits)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -27816,7 +28323,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   264,
+			NumMessages:   270,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -84,6 +84,7 @@ const (
 	CommandRetryNow            CommandType = 82
 	CommandRewindCall          CommandType = 83
 	CommandSetDiskHold         CommandType = 84
+	CommandChangeVisits        CommandType = 85
 	CommandConfigureIndexes    CommandType = 86
 	CommandStoreCode           CommandType = 87
 	CommandPruneCode           CommandType = 88
@@ -217,6 +218,7 @@ var commands = [...]description{
 	CommandRetryNow:            {make: func() proto.Message { return new(RetryNow) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandRewindCall:          {make: func() proto.Message { return new(RewindCall) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandSetDiskHold:         {make: func() proto.Message { return new(SetDiskHold) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
+	CommandChangeVisits:        {make: func() proto.Message { return new(ChangeVisits) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandConfigureIndexes:    {make: func() proto.Message { return new(ConfigureIndexes) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandStoreCode:           {make: func() proto.Message { return new(StoreCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
 	CommandPruneCode:           {make: func() proto.Message { return new(PruneCode) }, group: CommandGroup_PARTITION, brings: false, repeatable: true},
@@ -430,6 +432,8 @@ func TypeOf(m proto.Message) (CommandType, bool) {
 		return CommandRewindCall, true
 	case *SetDiskHold:
 		return CommandSetDiskHold, true
+	case *ChangeVisits:
+		return CommandChangeVisits, true
 	case *ConfigureIndexes:
 		return CommandConfigureIndexes, true
 	case *StoreCode:

@@ -455,6 +455,8 @@ type QueryRequest struct {
 	//	*QueryRequest_Read
 	//	*QueryRequest_Map
 	//	*QueryRequest_Notifications
+	//	*QueryRequest_ActorVersion
+	//	*QueryRequest_Changes
 	//	*QueryRequest_Metrics
 	//	*QueryRequest_Busiest
 	//	*QueryRequest_Activity
@@ -846,6 +848,24 @@ func (x *QueryRequest) GetNotifications() *NotificationsQuery {
 	return nil
 }
 
+func (x *QueryRequest) GetActorVersion() *ActorVersionQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_ActorVersion); ok {
+			return x.ActorVersion
+		}
+	}
+	return nil
+}
+
+func (x *QueryRequest) GetChanges() *ChangesQuery {
+	if x != nil {
+		if x, ok := x.Query.(*QueryRequest_Changes); ok {
+			return x.Changes
+		}
+	}
+	return nil
+}
+
 func (x *QueryRequest) GetMetrics() *MetricsQuery {
 	if x != nil {
 		if x, ok := x.Query.(*QueryRequest_Metrics); ok {
@@ -1161,6 +1181,14 @@ type QueryRequest_Notifications struct {
 	Notifications *NotificationsQuery `protobuf:"bytes,311,opt,name=notifications,proto3,oneof"` // likewise
 }
 
+type QueryRequest_ActorVersion struct {
+	ActorVersion *ActorVersionQuery `protobuf:"bytes,1032,opt,name=actor_version,json=actorVersion,proto3,oneof"` // from Level080 on
+}
+
+type QueryRequest_Changes struct {
+	Changes *ChangesQuery `protobuf:"bytes,1033,opt,name=changes,proto3,oneof"` // from Level080 on
+}
+
 type QueryRequest_Metrics struct {
 	// These queries need LevelMetrics.
 	Metrics *MetricsQuery `protobuf:"bytes,120,opt,name=metrics,proto3,oneof"`
@@ -1292,6 +1320,10 @@ func (*QueryRequest_Read) isQueryRequest_Query() {}
 func (*QueryRequest_Map) isQueryRequest_Query() {}
 
 func (*QueryRequest_Notifications) isQueryRequest_Query() {}
+
+func (*QueryRequest_ActorVersion) isQueryRequest_Query() {}
+
+func (*QueryRequest_Changes) isQueryRequest_Query() {}
 
 func (*QueryRequest_Metrics) isQueryRequest_Query() {}
 
@@ -3176,6 +3208,9 @@ type QueryResponse struct {
 	Move           *ShardMove             `protobuf:"bytes,915,opt,name=move,proto3" json:"move,omitempty"`                                   // also with a list of actors or mailboxes, if the class has a route
 	Positions      [][]byte               `protobuf:"bytes,916,rep,name=positions,proto3" json:"positions,omitempty"`                         // with an index lookup that has move: the position of each actor in the index
 	Stay           *Stay                  `protobuf:"bytes,930,opt,name=stay,proto3" json:"stay,omitempty"`                                   // to which the offsets of the notifications belong; from Level080 on
+	ActorVersion   *ActorVersion          `protobuf:"bytes,1032,opt,name=actor_version,json=actorVersion,proto3" json:"actor_version,omitempty"`
+	Changes        *ChangedActors         `protobuf:"bytes,1033,opt,name=changes,proto3" json:"changes,omitempty"`
+	StateId        []byte                 `protobuf:"bytes,1034,opt,name=state_id,json=stateId,proto3" json:"state_id,omitempty"` // with notifications: their actor, as in Notified; from release 0.8.0 on
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -3556,6 +3591,27 @@ func (x *QueryResponse) GetPositions() [][]byte {
 func (x *QueryResponse) GetStay() *Stay {
 	if x != nil {
 		return x.Stay
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetActorVersion() *ActorVersion {
+	if x != nil {
+		return x.ActorVersion
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetChanges() *ChangedActors {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *QueryResponse) GetStateId() []byte {
+	if x != nil {
+		return x.StateId
 	}
 	return nil
 }
@@ -7984,7 +8040,8 @@ type ReadState struct {
 	State         []byte                 `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	Tag           string                 `protobuf:"bytes,3,opt,name=tag,proto3" json:"tag,omitempty"`
 	Maps          []*MapInfo             `protobuf:"bytes,4,rep,name=maps,proto3" json:"maps,omitempty"`
-	Home          uint32                 `protobuf:"varint,5,opt,name=home,proto3" json:"home,omitempty"` // the position of the actor's slot in ReadPlan.slots plus 1, or 0
+	Home          uint32                 `protobuf:"varint,5,opt,name=home,proto3" json:"home,omitempty"`     // the position of the actor's slot in ReadPlan.slots plus 1, or 0
+	Visits        []*Visit               `protobuf:"bytes,38,rep,name=visits,proto3" json:"visits,omitempty"` // as in Start
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8054,6 +8111,13 @@ func (x *ReadState) GetHome() uint32 {
 	return 0
 }
 
+func (x *ReadState) GetVisits() []*Visit {
+	if x != nil {
+		return x.Visits
+	}
+	return nil
+}
+
 // SlotRead asks a slot to run a read.
 type SlotRead struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8116,6 +8180,7 @@ type ReadOutcome struct {
 	Fallback      ReadFallback           `protobuf:"varint,4,opt,name=fallback,proto3,enum=flow.v1.ReadFallback" json:"fallback,omitempty"`
 	Started       int64                  `protobuf:"varint,5,opt,name=started,proto3" json:"started,omitempty"` // this and ended are as in Complete
 	Ended         int64                  `protobuf:"varint,6,opt,name=ended,proto3" json:"ended,omitempty"`
+	Shareable     bool                   `protobuf:"varint,39,opt,name=shareable,proto3" json:"shareable,omitempty"` // as in Complete
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8190,6 +8255,13 @@ func (x *ReadOutcome) GetEnded() int64 {
 		return x.Ended
 	}
 	return 0
+}
+
+func (x *ReadOutcome) GetShareable() bool {
+	if x != nil {
+		return x.Shareable
+	}
+	return false
 }
 
 // OpenReadQuery goes from a slot's node to the server that has sent it a read. The response is a
@@ -8348,6 +8420,351 @@ func (x *NotificationsQuery) GetFormer() bool {
 	return false
 }
 
+// ActorVersionQuery reads what the live reads of an actor depend on.
+type ActorVersionQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`         // without the processor
+	ActorId       string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorVersionQuery) Reset() {
+	*x = ActorVersionQuery{}
+	mi := &file_messages_peer_proto_msgTypes[98]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorVersionQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorVersionQuery) ProtoMessage() {}
+
+func (x *ActorVersionQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[98]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorVersionQuery.ProtoReflect.Descriptor instead.
+func (*ActorVersionQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+}
+
+func (x *ActorVersionQuery) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *ActorVersionQuery) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *ActorVersionQuery) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+// ActorVersion is the response to an ActorVersionQuery.
+type ActorVersion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StateId       []byte                 `protobuf:"bytes,1,opt,name=state_id,json=stateId,proto3" json:"state_id,omitempty"`                    // as in Notified
+	Tag           string                 `protobuf:"bytes,2,opt,name=tag,proto3" json:"tag,omitempty"`                                           // of its state; empty: it has none
+	Commit        string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`                                     // of its processor
+	VisitsVersion uint64                 `protobuf:"varint,4,opt,name=visits_version,json=visitsVersion,proto3" json:"visits_version,omitempty"` // changes whenever its visits do, and never returns to an earlier value
+	Visits        []*Visit               `protobuf:"bytes,5,rep,name=visits,proto3" json:"visits,omitempty"`
+	Erased        int64                  `protobuf:"varint,6,opt,name=erased,proto3" json:"erased,omitempty"` // when an actor with the same short hash was last erased, in microseconds
+	Slots         uint32                 `protobuf:"varint,7,opt,name=slots,proto3" json:"slots,omitempty"`   // how many calls its processor can run concurrently in this partition
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ActorVersion) Reset() {
+	*x = ActorVersion{}
+	mi := &file_messages_peer_proto_msgTypes[99]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ActorVersion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ActorVersion) ProtoMessage() {}
+
+func (x *ActorVersion) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[99]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ActorVersion.ProtoReflect.Descriptor instead.
+func (*ActorVersion) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+}
+
+func (x *ActorVersion) GetStateId() []byte {
+	if x != nil {
+		return x.StateId
+	}
+	return nil
+}
+
+func (x *ActorVersion) GetTag() string {
+	if x != nil {
+		return x.Tag
+	}
+	return ""
+}
+
+func (x *ActorVersion) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *ActorVersion) GetVisitsVersion() uint64 {
+	if x != nil {
+		return x.VisitsVersion
+	}
+	return 0
+}
+
+func (x *ActorVersion) GetVisits() []*Visit {
+	if x != nil {
+		return x.Visits
+	}
+	return nil
+}
+
+func (x *ActorVersion) GetErased() int64 {
+	if x != nil {
+		return x.Erased
+	}
+	return 0
+}
+
+func (x *ActorVersion) GetSlots() uint32 {
+	if x != nil {
+		return x.Slots
+	}
+	return 0
+}
+
+// ChangesQuery waits until actors change after an index of the log. It reads a replica's memory, and no state.
+type ChangesQuery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
+	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangesQuery) Reset() {
+	*x = ChangesQuery{}
+	mi := &file_messages_peer_proto_msgTypes[100]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangesQuery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangesQuery) ProtoMessage() {}
+
+func (x *ChangesQuery) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[100]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangesQuery.ProtoReflect.Descriptor instead.
+func (*ChangesQuery) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+}
+
+func (x *ChangesQuery) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *ChangesQuery) GetTimeout() int64 {
+	if x != nil {
+		return x.Timeout
+	}
+	return 0
+}
+
+// ChangedActors is the response to a ChangesQuery.
+type ChangedActors struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Actors        [][]byte               `protobuf:"bytes,1,rep,name=actors,proto3" json:"actors,omitempty"`    // as in Notified
+	All           bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`         // any actor may have changed
+	Through       uint64                 `protobuf:"varint,3,opt,name=through,proto3" json:"through,omitempty"` // the index for the next query
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangedActors) Reset() {
+	*x = ChangedActors{}
+	mi := &file_messages_peer_proto_msgTypes[101]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangedActors) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangedActors) ProtoMessage() {}
+
+func (x *ChangedActors) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[101]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangedActors.ProtoReflect.Descriptor instead.
+func (*ChangedActors) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+}
+
+func (x *ChangedActors) GetActors() [][]byte {
+	if x != nil {
+		return x.Actors
+	}
+	return nil
+}
+
+func (x *ChangedActors) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+func (x *ChangedActors) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+// Presence has the presence values of all visits that one server has to an actor. It replaces earlier ones.
+type Presence struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Server        string                 `protobuf:"bytes,1,opt,name=server,proto3" json:"server,omitempty"`       // as in Visit
+	Processor     string                 `protobuf:"bytes,2,opt,name=processor,proto3" json:"processor,omitempty"` // id
+	Class         string                 `protobuf:"bytes,3,opt,name=class,proto3" json:"class,omitempty"`
+	ActorId       string                 `protobuf:"bytes,4,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	Values        map[string][]byte      `protobuf:"bytes,5,rep,name=values,proto3" json:"values,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // JSON, by the ID of the visit
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Presence) Reset() {
+	*x = Presence{}
+	mi := &file_messages_peer_proto_msgTypes[102]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Presence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Presence) ProtoMessage() {}
+
+func (x *Presence) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_peer_proto_msgTypes[102]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Presence.ProtoReflect.Descriptor instead.
+func (*Presence) Descriptor() ([]byte, []int) {
+	return file_messages_peer_proto_rawDescGZIP(), []int{102}
+}
+
+func (x *Presence) GetServer() string {
+	if x != nil {
+		return x.Server
+	}
+	return ""
+}
+
+func (x *Presence) GetProcessor() string {
+	if x != nil {
+		return x.Processor
+	}
+	return ""
+}
+
+func (x *Presence) GetClass() string {
+	if x != nil {
+		return x.Class
+	}
+	return ""
+}
+
+func (x *Presence) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *Presence) GetValues() map[string][]byte {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
 // ActorsQuery requests one actor with its state and reminders, or a page of a class.
 type ActorsQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8367,7 +8784,7 @@ type ActorsQuery struct {
 
 func (x *ActorsQuery) Reset() {
 	*x = ActorsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8379,7 +8796,7 @@ func (x *ActorsQuery) String() string {
 func (*ActorsQuery) ProtoMessage() {}
 
 func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[98]
+	mi := &file_messages_peer_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8392,7 +8809,7 @@ func (x *ActorsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorsQuery.ProtoReflect.Descriptor instead.
 func (*ActorsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{98}
+	return file_messages_peer_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ActorsQuery) GetProcessor() string {
@@ -8478,7 +8895,7 @@ type CodeQuery struct {
 
 func (x *CodeQuery) Reset() {
 	*x = CodeQuery{}
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8490,7 +8907,7 @@ func (x *CodeQuery) String() string {
 func (*CodeQuery) ProtoMessage() {}
 
 func (x *CodeQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[99]
+	mi := &file_messages_peer_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8503,7 +8920,7 @@ func (x *CodeQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeQuery.ProtoReflect.Descriptor instead.
 func (*CodeQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{99}
+	return file_messages_peer_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *CodeQuery) GetProcessor() string {
@@ -8546,7 +8963,7 @@ type CodeRequest struct {
 
 func (x *CodeRequest) Reset() {
 	*x = CodeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8558,7 +8975,7 @@ func (x *CodeRequest) String() string {
 func (*CodeRequest) ProtoMessage() {}
 
 func (x *CodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[100]
+	mi := &file_messages_peer_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8571,7 +8988,7 @@ func (x *CodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeRequest.ProtoReflect.Descriptor instead.
 func (*CodeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{100}
+	return file_messages_peer_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *CodeRequest) GetQuery() *CodeQuery {
@@ -8608,7 +9025,7 @@ type StoredCode struct {
 
 func (x *StoredCode) Reset() {
 	*x = StoredCode{}
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8620,7 +9037,7 @@ func (x *StoredCode) String() string {
 func (*StoredCode) ProtoMessage() {}
 
 func (x *StoredCode) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[101]
+	mi := &file_messages_peer_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8633,7 +9050,7 @@ func (x *StoredCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredCode.ProtoReflect.Descriptor instead.
 func (*StoredCode) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{101}
+	return file_messages_peer_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *StoredCode) GetPackSize() uint64 {
@@ -8676,7 +9093,7 @@ type PinsQuery struct {
 
 func (x *PinsQuery) Reset() {
 	*x = PinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8688,7 +9105,7 @@ func (x *PinsQuery) String() string {
 func (*PinsQuery) ProtoMessage() {}
 
 func (x *PinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[102]
+	mi := &file_messages_peer_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8701,7 +9118,7 @@ func (x *PinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PinsQuery.ProtoReflect.Descriptor instead.
 func (*PinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{102}
+	return file_messages_peer_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *PinsQuery) GetProcessor() string {
@@ -8735,7 +9152,7 @@ type CanaryQuery struct {
 
 func (x *CanaryQuery) Reset() {
 	*x = CanaryQuery{}
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8747,7 +9164,7 @@ func (x *CanaryQuery) String() string {
 func (*CanaryQuery) ProtoMessage() {}
 
 func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[103]
+	mi := &file_messages_peer_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8760,7 +9177,7 @@ func (x *CanaryQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CanaryQuery.ProtoReflect.Descriptor instead.
 func (*CanaryQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{103}
+	return file_messages_peer_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *CanaryQuery) GetProcessor() string {
@@ -8784,7 +9201,7 @@ type Pin struct {
 
 func (x *Pin) Reset() {
 	*x = Pin{}
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8796,7 +9213,7 @@ func (x *Pin) String() string {
 func (*Pin) ProtoMessage() {}
 
 func (x *Pin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[104]
+	mi := &file_messages_peer_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8809,7 +9226,7 @@ func (x *Pin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pin.ProtoReflect.Descriptor instead.
 func (*Pin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{104}
+	return file_messages_peer_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Pin) GetProcessor() string {
@@ -8859,7 +9276,7 @@ type WorkflowPinsQuery struct {
 
 func (x *WorkflowPinsQuery) Reset() {
 	*x = WorkflowPinsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8871,7 +9288,7 @@ func (x *WorkflowPinsQuery) String() string {
 func (*WorkflowPinsQuery) ProtoMessage() {}
 
 func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[105]
+	mi := &file_messages_peer_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8884,7 +9301,7 @@ func (x *WorkflowPinsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPinsQuery.ProtoReflect.Descriptor instead.
 func (*WorkflowPinsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{105}
+	return file_messages_peer_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *WorkflowPinsQuery) GetSockets() []string {
@@ -8912,7 +9329,7 @@ type WorkflowPin struct {
 
 func (x *WorkflowPin) Reset() {
 	*x = WorkflowPin{}
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8924,7 +9341,7 @@ func (x *WorkflowPin) String() string {
 func (*WorkflowPin) ProtoMessage() {}
 
 func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[106]
+	mi := &file_messages_peer_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8937,7 +9354,7 @@ func (x *WorkflowPin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkflowPin.ProtoReflect.Descriptor instead.
 func (*WorkflowPin) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{106}
+	return file_messages_peer_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *WorkflowPin) GetSocket() string {
@@ -8966,7 +9383,7 @@ type WorkerJoinRequest struct {
 
 func (x *WorkerJoinRequest) Reset() {
 	*x = WorkerJoinRequest{}
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8978,7 +9395,7 @@ func (x *WorkerJoinRequest) String() string {
 func (*WorkerJoinRequest) ProtoMessage() {}
 
 func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[107]
+	mi := &file_messages_peer_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8991,7 +9408,7 @@ func (x *WorkerJoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinRequest.ProtoReflect.Descriptor instead.
 func (*WorkerJoinRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{107}
+	return file_messages_peer_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *WorkerJoinRequest) GetPublicKey() []byte {
@@ -9032,7 +9449,7 @@ type WorkerJoinResponse struct {
 
 func (x *WorkerJoinResponse) Reset() {
 	*x = WorkerJoinResponse{}
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9044,7 +9461,7 @@ func (x *WorkerJoinResponse) String() string {
 func (*WorkerJoinResponse) ProtoMessage() {}
 
 func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[108]
+	mi := &file_messages_peer_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9057,7 +9474,7 @@ func (x *WorkerJoinResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerJoinResponse.ProtoReflect.Descriptor instead.
 func (*WorkerJoinResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{108}
+	return file_messages_peer_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *WorkerJoinResponse) GetError() *ErrorInfo {
@@ -9133,7 +9550,7 @@ type ServerAddress struct {
 
 func (x *ServerAddress) Reset() {
 	*x = ServerAddress{}
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9145,7 +9562,7 @@ func (x *ServerAddress) String() string {
 func (*ServerAddress) ProtoMessage() {}
 
 func (x *ServerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[109]
+	mi := &file_messages_peer_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9158,7 +9575,7 @@ func (x *ServerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServerAddress.ProtoReflect.Descriptor instead.
 func (*ServerAddress) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{109}
+	return file_messages_peer_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ServerAddress) GetNode() string {
@@ -9186,7 +9603,7 @@ type WorkerViewRequest struct {
 
 func (x *WorkerViewRequest) Reset() {
 	*x = WorkerViewRequest{}
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9198,7 +9615,7 @@ func (x *WorkerViewRequest) String() string {
 func (*WorkerViewRequest) ProtoMessage() {}
 
 func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[110]
+	mi := &file_messages_peer_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9211,7 +9628,7 @@ func (x *WorkerViewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerViewRequest.ProtoReflect.Descriptor instead.
 func (*WorkerViewRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{110}
+	return file_messages_peer_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *WorkerViewRequest) GetVersion() uint64 {
@@ -9257,7 +9674,7 @@ type WorkerView struct {
 
 func (x *WorkerView) Reset() {
 	*x = WorkerView{}
-	mi := &file_messages_peer_proto_msgTypes[111]
+	mi := &file_messages_peer_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9269,7 +9686,7 @@ func (x *WorkerView) String() string {
 func (*WorkerView) ProtoMessage() {}
 
 func (x *WorkerView) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[111]
+	mi := &file_messages_peer_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9282,7 +9699,7 @@ func (x *WorkerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerView.ProtoReflect.Descriptor instead.
 func (*WorkerView) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{111}
+	return file_messages_peer_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *WorkerView) GetVersion() uint64 {
@@ -9430,7 +9847,7 @@ type ExternalStatus struct {
 
 func (x *ExternalStatus) Reset() {
 	*x = ExternalStatus{}
-	mi := &file_messages_peer_proto_msgTypes[112]
+	mi := &file_messages_peer_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9442,7 +9859,7 @@ func (x *ExternalStatus) String() string {
 func (*ExternalStatus) ProtoMessage() {}
 
 func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[112]
+	mi := &file_messages_peer_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9455,7 +9872,7 @@ func (x *ExternalStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExternalStatus.ProtoReflect.Descriptor instead.
 func (*ExternalStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{112}
+	return file_messages_peer_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ExternalStatus) GetReady() bool {
@@ -9490,7 +9907,7 @@ type WorkerAssignment struct {
 
 func (x *WorkerAssignment) Reset() {
 	*x = WorkerAssignment{}
-	mi := &file_messages_peer_proto_msgTypes[113]
+	mi := &file_messages_peer_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9502,7 +9919,7 @@ func (x *WorkerAssignment) String() string {
 func (*WorkerAssignment) ProtoMessage() {}
 
 func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[113]
+	mi := &file_messages_peer_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9515,7 +9932,7 @@ func (x *WorkerAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerAssignment.ProtoReflect.Descriptor instead.
 func (*WorkerAssignment) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{113}
+	return file_messages_peer_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *WorkerAssignment) GetProcessor() *Object {
@@ -9549,7 +9966,7 @@ type WorkerProbeRequest struct {
 
 func (x *WorkerProbeRequest) Reset() {
 	*x = WorkerProbeRequest{}
-	mi := &file_messages_peer_proto_msgTypes[114]
+	mi := &file_messages_peer_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9561,7 +9978,7 @@ func (x *WorkerProbeRequest) String() string {
 func (*WorkerProbeRequest) ProtoMessage() {}
 
 func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[114]
+	mi := &file_messages_peer_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9574,7 +9991,7 @@ func (x *WorkerProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerProbeRequest.ProtoReflect.Descriptor instead.
 func (*WorkerProbeRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{114}
+	return file_messages_peer_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *WorkerProbeRequest) GetBoot() uint64 {
@@ -9595,7 +10012,7 @@ type WorkerLeaveRequest struct {
 
 func (x *WorkerLeaveRequest) Reset() {
 	*x = WorkerLeaveRequest{}
-	mi := &file_messages_peer_proto_msgTypes[115]
+	mi := &file_messages_peer_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9607,7 +10024,7 @@ func (x *WorkerLeaveRequest) String() string {
 func (*WorkerLeaveRequest) ProtoMessage() {}
 
 func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[115]
+	mi := &file_messages_peer_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9620,7 +10037,7 @@ func (x *WorkerLeaveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerLeaveRequest.ProtoReflect.Descriptor instead.
 func (*WorkerLeaveRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{115}
+	return file_messages_peer_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *WorkerLeaveRequest) GetBoot() uint64 {
@@ -9656,7 +10073,7 @@ type WorkerCredentialRequest struct {
 
 func (x *WorkerCredentialRequest) Reset() {
 	*x = WorkerCredentialRequest{}
-	mi := &file_messages_peer_proto_msgTypes[116]
+	mi := &file_messages_peer_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9668,7 +10085,7 @@ func (x *WorkerCredentialRequest) String() string {
 func (*WorkerCredentialRequest) ProtoMessage() {}
 
 func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[116]
+	mi := &file_messages_peer_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9681,7 +10098,7 @@ func (x *WorkerCredentialRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkerCredentialRequest.ProtoReflect.Descriptor instead.
 func (*WorkerCredentialRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{116}
+	return file_messages_peer_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *WorkerCredentialRequest) GetVersion() uint64 {
@@ -9781,7 +10198,7 @@ type BlobsQuery struct {
 
 func (x *BlobsQuery) Reset() {
 	*x = BlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[117]
+	mi := &file_messages_peer_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9793,7 +10210,7 @@ func (x *BlobsQuery) String() string {
 func (*BlobsQuery) ProtoMessage() {}
 
 func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[117]
+	mi := &file_messages_peer_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9806,7 +10223,7 @@ func (x *BlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobsQuery.ProtoReflect.Descriptor instead.
 func (*BlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{117}
+	return file_messages_peer_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *BlobsQuery) GetHashes() [][]byte {
@@ -9841,7 +10258,7 @@ type CallBlobsQuery struct {
 
 func (x *CallBlobsQuery) Reset() {
 	*x = CallBlobsQuery{}
-	mi := &file_messages_peer_proto_msgTypes[118]
+	mi := &file_messages_peer_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9853,7 +10270,7 @@ func (x *CallBlobsQuery) String() string {
 func (*CallBlobsQuery) ProtoMessage() {}
 
 func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[118]
+	mi := &file_messages_peer_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9866,7 +10283,7 @@ func (x *CallBlobsQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobsQuery.ProtoReflect.Descriptor instead.
 func (*CallBlobsQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{118}
+	return file_messages_peer_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *CallBlobsQuery) GetId() []byte {
@@ -9894,7 +10311,7 @@ type CallBlobs struct {
 
 func (x *CallBlobs) Reset() {
 	*x = CallBlobs{}
-	mi := &file_messages_peer_proto_msgTypes[119]
+	mi := &file_messages_peer_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9906,7 +10323,7 @@ func (x *CallBlobs) String() string {
 func (*CallBlobs) ProtoMessage() {}
 
 func (x *CallBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[119]
+	mi := &file_messages_peer_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9919,7 +10336,7 @@ func (x *CallBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBlobs.ProtoReflect.Descriptor instead.
 func (*CallBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{119}
+	return file_messages_peer_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *CallBlobs) GetBlobs() []byte {
@@ -9954,7 +10371,7 @@ type HoldBlobsRequest struct {
 
 func (x *HoldBlobsRequest) Reset() {
 	*x = HoldBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[120]
+	mi := &file_messages_peer_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9966,7 +10383,7 @@ func (x *HoldBlobsRequest) String() string {
 func (*HoldBlobsRequest) ProtoMessage() {}
 
 func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[120]
+	mi := &file_messages_peer_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9979,7 +10396,7 @@ func (x *HoldBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldBlobsRequest.ProtoReflect.Descriptor instead.
 func (*HoldBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{120}
+	return file_messages_peer_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *HoldBlobsRequest) GetGroup() uint32 {
@@ -10009,7 +10426,7 @@ type AllowBlobsRequest struct {
 
 func (x *AllowBlobsRequest) Reset() {
 	*x = AllowBlobsRequest{}
-	mi := &file_messages_peer_proto_msgTypes[121]
+	mi := &file_messages_peer_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10021,7 +10438,7 @@ func (x *AllowBlobsRequest) String() string {
 func (*AllowBlobsRequest) ProtoMessage() {}
 
 func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[121]
+	mi := &file_messages_peer_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10034,7 +10451,7 @@ func (x *AllowBlobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsRequest.ProtoReflect.Descriptor instead.
 func (*AllowBlobsRequest) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{121}
+	return file_messages_peer_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *AllowBlobsRequest) GetCall() []byte {
@@ -10075,7 +10492,7 @@ type AllowBlobsResponse struct {
 
 func (x *AllowBlobsResponse) Reset() {
 	*x = AllowBlobsResponse{}
-	mi := &file_messages_peer_proto_msgTypes[122]
+	mi := &file_messages_peer_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10087,7 +10504,7 @@ func (x *AllowBlobsResponse) String() string {
 func (*AllowBlobsResponse) ProtoMessage() {}
 
 func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[122]
+	mi := &file_messages_peer_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10100,7 +10517,7 @@ func (x *AllowBlobsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllowBlobsResponse.ProtoReflect.Descriptor instead.
 func (*AllowBlobsResponse) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{122}
+	return file_messages_peer_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *AllowBlobsResponse) GetBlobs() []byte {
@@ -10130,7 +10547,7 @@ type CallClaim struct {
 
 func (x *CallClaim) Reset() {
 	*x = CallClaim{}
-	mi := &file_messages_peer_proto_msgTypes[123]
+	mi := &file_messages_peer_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10142,7 +10559,7 @@ func (x *CallClaim) String() string {
 func (*CallClaim) ProtoMessage() {}
 
 func (x *CallClaim) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[123]
+	mi := &file_messages_peer_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10155,7 +10572,7 @@ func (x *CallClaim) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallClaim.ProtoReflect.Descriptor instead.
 func (*CallClaim) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{123}
+	return file_messages_peer_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *CallClaim) GetCall() []byte {
@@ -10185,7 +10602,7 @@ type LeaseQuery struct {
 
 func (x *LeaseQuery) Reset() {
 	*x = LeaseQuery{}
-	mi := &file_messages_peer_proto_msgTypes[124]
+	mi := &file_messages_peer_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10197,7 +10614,7 @@ func (x *LeaseQuery) String() string {
 func (*LeaseQuery) ProtoMessage() {}
 
 func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[124]
+	mi := &file_messages_peer_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10210,7 +10627,7 @@ func (x *LeaseQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseQuery.ProtoReflect.Descriptor instead.
 func (*LeaseQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{124}
+	return file_messages_peer_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *LeaseQuery) GetCall() []byte {
@@ -10251,7 +10668,7 @@ type LeaseStatus struct {
 
 func (x *LeaseStatus) Reset() {
 	*x = LeaseStatus{}
-	mi := &file_messages_peer_proto_msgTypes[125]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10263,7 +10680,7 @@ func (x *LeaseStatus) String() string {
 func (*LeaseStatus) ProtoMessage() {}
 
 func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[125]
+	mi := &file_messages_peer_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10276,7 +10693,7 @@ func (x *LeaseStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseStatus.ProtoReflect.Descriptor instead.
 func (*LeaseStatus) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{125}
+	return file_messages_peer_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *LeaseStatus) GetHeld() bool {
@@ -10304,7 +10721,7 @@ type StoredExpectations struct {
 
 func (x *StoredExpectations) Reset() {
 	*x = StoredExpectations{}
-	mi := &file_messages_peer_proto_msgTypes[126]
+	mi := &file_messages_peer_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10316,7 +10733,7 @@ func (x *StoredExpectations) String() string {
 func (*StoredExpectations) ProtoMessage() {}
 
 func (x *StoredExpectations) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[126]
+	mi := &file_messages_peer_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10329,7 +10746,7 @@ func (x *StoredExpectations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredExpectations.ProtoReflect.Descriptor instead.
 func (*StoredExpectations) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{126}
+	return file_messages_peer_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *StoredExpectations) GetSockets() []string {
@@ -10363,7 +10780,7 @@ type ClassRoute struct {
 
 func (x *ClassRoute) Reset() {
 	*x = ClassRoute{}
-	mi := &file_messages_peer_proto_msgTypes[127]
+	mi := &file_messages_peer_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10375,7 +10792,7 @@ func (x *ClassRoute) String() string {
 func (*ClassRoute) ProtoMessage() {}
 
 func (x *ClassRoute) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[127]
+	mi := &file_messages_peer_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10388,7 +10805,7 @@ func (x *ClassRoute) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassRoute.ProtoReflect.Descriptor instead.
 func (*ClassRoute) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{127}
+	return file_messages_peer_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ClassRoute) GetClass() string {
@@ -10484,7 +10901,7 @@ type ClassMove struct {
 
 func (x *ClassMove) Reset() {
 	*x = ClassMove{}
-	mi := &file_messages_peer_proto_msgTypes[128]
+	mi := &file_messages_peer_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10496,7 +10913,7 @@ func (x *ClassMove) String() string {
 func (*ClassMove) ProtoMessage() {}
 
 func (x *ClassMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[128]
+	mi := &file_messages_peer_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10509,7 +10926,7 @@ func (x *ClassMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClassMove.ProtoReflect.Descriptor instead.
 func (*ClassMove) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{128}
+	return file_messages_peer_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ClassMove) GetRoute() *Route {
@@ -10694,7 +11111,7 @@ type LargeActor struct {
 
 func (x *LargeActor) Reset() {
 	*x = LargeActor{}
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10706,7 +11123,7 @@ func (x *LargeActor) String() string {
 func (*LargeActor) ProtoMessage() {}
 
 func (x *LargeActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[129]
+	mi := &file_messages_peer_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10719,7 +11136,7 @@ func (x *LargeActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LargeActor.ProtoReflect.Descriptor instead.
 func (*LargeActor) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{129}
+	return file_messages_peer_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *LargeActor) GetActor() *MovedActor {
@@ -10780,7 +11197,7 @@ type ActorTransit struct {
 
 func (x *ActorTransit) Reset() {
 	*x = ActorTransit{}
-	mi := &file_messages_peer_proto_msgTypes[130]
+	mi := &file_messages_peer_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10792,7 +11209,7 @@ func (x *ActorTransit) String() string {
 func (*ActorTransit) ProtoMessage() {}
 
 func (x *ActorTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[130]
+	mi := &file_messages_peer_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10805,7 +11222,7 @@ func (x *ActorTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorTransit.ProtoReflect.Descriptor instead.
 func (*ActorTransit) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{130}
+	return file_messages_peer_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *ActorTransit) GetLeaves() uint32 {
@@ -10904,7 +11321,7 @@ type MoveQuery struct {
 
 func (x *MoveQuery) Reset() {
 	*x = MoveQuery{}
-	mi := &file_messages_peer_proto_msgTypes[131]
+	mi := &file_messages_peer_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10916,7 +11333,7 @@ func (x *MoveQuery) String() string {
 func (*MoveQuery) ProtoMessage() {}
 
 func (x *MoveQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[131]
+	mi := &file_messages_peer_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10929,7 +11346,7 @@ func (x *MoveQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveQuery.ProtoReflect.Descriptor instead.
 func (*MoveQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{131}
+	return file_messages_peer_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *MoveQuery) GetProcessor() string {
@@ -10963,7 +11380,7 @@ type AppliedQuery struct {
 
 func (x *AppliedQuery) Reset() {
 	*x = AppliedQuery{}
-	mi := &file_messages_peer_proto_msgTypes[132]
+	mi := &file_messages_peer_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10975,7 +11392,7 @@ func (x *AppliedQuery) String() string {
 func (*AppliedQuery) ProtoMessage() {}
 
 func (x *AppliedQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[132]
+	mi := &file_messages_peer_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10988,7 +11405,7 @@ func (x *AppliedQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedQuery.ProtoReflect.Descriptor instead.
 func (*AppliedQuery) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{132}
+	return file_messages_peer_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *AppliedQuery) GetSender() uint32 {
@@ -11022,7 +11439,7 @@ type ShardMove struct {
 
 func (x *ShardMove) Reset() {
 	*x = ShardMove{}
-	mi := &file_messages_peer_proto_msgTypes[133]
+	mi := &file_messages_peer_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11034,7 +11451,7 @@ func (x *ShardMove) String() string {
 func (*ShardMove) ProtoMessage() {}
 
 func (x *ShardMove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_peer_proto_msgTypes[133]
+	mi := &file_messages_peer_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11047,7 +11464,7 @@ func (x *ShardMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardMove.ProtoReflect.Descriptor instead.
 func (*ShardMove) Descriptor() ([]byte, []int) {
-	return file_messages_peer_proto_rawDescGZIP(), []int{133}
+	return file_messages_peer_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ShardMove) GetVersion() uint32 {
@@ -11164,7 +11581,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x10ReadIndexRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\")\n" +
 	"\x11ReadIndexResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xdc\x15\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\xd4\x16\n" +
 	"\fQueryRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12(\n" +
@@ -11203,7 +11620,9 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\arelease\x18\xd7\x03 \x01(\v2\x18.flow.v1.ReleaseProgressH\x00R\arelease\x12)\n" +
 	"\x04read\x18\xdc\x06 \x01(\v2\x12.flow.v1.ReadQueryH\x00R\x04read\x12&\n" +
 	"\x03map\x18\xb6\x02 \x01(\v2\x11.flow.v1.MapQueryH\x00R\x03map\x12D\n" +
-	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.NotificationsQueryH\x00R\rnotifications\x121\n" +
+	"\rnotifications\x18\xb7\x02 \x01(\v2\x1b.flow.v1.NotificationsQueryH\x00R\rnotifications\x12B\n" +
+	"\ractor_version\x18\x88\b \x01(\v2\x1a.flow.v1.ActorVersionQueryH\x00R\factorVersion\x122\n" +
+	"\achanges\x18\x89\b \x01(\v2\x15.flow.v1.ChangesQueryH\x00R\achanges\x121\n" +
 	"\ametrics\x18x \x01(\v2\x15.flow.v1.MetricsQueryH\x00R\ametrics\x121\n" +
 	"\abusiest\x18y \x01(\v2\x15.flow.v1.BusiestQueryH\x00R\abusiest\x124\n" +
 	"\bactivity\x18z \x01(\v2\x16.flow.v1.ActivityQueryH\x00R\bactivity\x125\n" +
@@ -11371,7 +11790,7 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x04name\x18\a \x01(\tR\x04name\"M\n" +
 	"\bDeadPage\x12-\n" +
 	"\aletters\x18\x01 \x03(\v2\x13.flow.v1.DeadLetterR\aletters\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next\"\x9d\x12\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next\"\xa9\x13\n" +
 	"\rQueryResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12!\n" +
 	"\x04call\x18\x02 \x01(\v2\r.flow.v1.CallR\x04call\x12%\n" +
@@ -11424,7 +11843,10 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\fapplied_from\x18\x99\a \x01(\x04R\vappliedFrom\x12'\n" +
 	"\x04move\x18\x93\a \x01(\v2\x12.flow.v1.ShardMoveR\x04move\x12\x1d\n" +
 	"\tpositions\x18\x94\a \x03(\fR\tpositions\x12\"\n" +
-	"\x04stay\x18\xa2\a \x01(\v2\r.flow.v1.StayR\x04stay\"\xfd\x01\n" +
+	"\x04stay\x18\xa2\a \x01(\v2\r.flow.v1.StayR\x04stay\x12;\n" +
+	"\ractor_version\x18\x88\b \x01(\v2\x15.flow.v1.ActorVersionR\factorVersion\x121\n" +
+	"\achanges\x18\x89\b \x01(\v2\x16.flow.v1.ChangedActorsR\achanges\x12\x1a\n" +
+	"\bstate_id\x18\x8a\b \x01(\fR\astateId\"\xfd\x01\n" +
 	"\rErasableQuery\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\fR\x03ids\x12\x18\n" +
 	"\aremains\x18\x02 \x01(\bR\aremains\x12\x10\n" +
@@ -11785,23 +12207,25 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x05width\x18\x05 \x01(\rR\x05width\x12\x14\n" +
 	"\x05spare\x18\x06 \x01(\bR\x05spare\x12\x18\n" +
 	"\asurplus\x18\a \x01(\bR\asurplus\x12\x16\n" +
-	"\x06closed\x18\b \x01(\bR\x06closed\"\xa0\x01\n" +
+	"\x06closed\x18\b \x01(\bR\x06closed\"\xc8\x01\n" +
 	"\tReadState\x121\n" +
 	"\bfallback\x18\x01 \x01(\x0e2\x15.flow.v1.ReadFallbackR\bfallback\x12\x14\n" +
 	"\x05state\x18\x02 \x01(\fR\x05state\x12\x10\n" +
 	"\x03tag\x18\x03 \x01(\tR\x03tag\x12$\n" +
 	"\x04maps\x18\x04 \x03(\v2\x10.flow.v1.MapInfoR\x04maps\x12\x12\n" +
-	"\x04home\x18\x05 \x01(\rR\x04home\"K\n" +
+	"\x04home\x18\x05 \x01(\rR\x04home\x12&\n" +
+	"\x06visits\x18& \x03(\v2\x0e.flow.v1.VisitR\x06visits\"K\n" +
 	"\bSlotRead\x12$\n" +
 	"\x05start\x18\x01 \x01(\v2\x0e.flow.v1.StartR\x05start\x12\x19\n" +
-	"\bmax_wait\x18\x02 \x01(\x03R\amaxWait\"\xb1\x02\n" +
+	"\bmax_wait\x18\x02 \x01(\x03R\amaxWait\"\xcf\x02\n" +
 	"\vReadOutcome\x123\n" +
 	"\x06status\x18\x01 \x01(\x0e2\x1b.flow.v1.ReadOutcome.StatusR\x06status\x12\x16\n" +
 	"\x06result\x18\x02 \x01(\fR\x06result\x12*\n" +
 	"\afailure\x18\x03 \x01(\v2\x10.flow.v1.FailureR\afailure\x121\n" +
 	"\bfallback\x18\x04 \x01(\x0e2\x15.flow.v1.ReadFallbackR\bfallback\x12\x18\n" +
 	"\astarted\x18\x05 \x01(\x03R\astarted\x12\x14\n" +
-	"\x05ended\x18\x06 \x01(\x03R\x05ended\"F\n" +
+	"\x05ended\x18\x06 \x01(\x03R\x05ended\x12\x1c\n" +
+	"\tshareable\x18' \x01(\bR\tshareable\"F\n" +
 	"\x06Status\x12\r\n" +
 	"\tCOMPLETED\x10\x00\x12\b\n" +
 	"\x04BUSY\x10\x01\x12\v\n" +
@@ -11819,7 +12243,35 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\tR\x06offset\x12\x18\n" +
 	"\atimeout\x18\x05 \x01(\x03R\atimeout\x12!\n" +
 	"\x04stay\x18\x06 \x01(\v2\r.flow.v1.StayR\x04stay\x12\x16\n" +
-	"\x06former\x18\a \x01(\bR\x06former\"\xba\x02\n" +
+	"\x06former\x18\a \x01(\bR\x06former\"b\n" +
+	"\x11ActorVersionQuery\x12\x1c\n" +
+	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
+	"\bactor_id\x18\x03 \x01(\tR\aactorId\"\xd0\x01\n" +
+	"\fActorVersion\x12\x19\n" +
+	"\bstate_id\x18\x01 \x01(\fR\astateId\x12\x10\n" +
+	"\x03tag\x18\x02 \x01(\tR\x03tag\x12\x16\n" +
+	"\x06commit\x18\x03 \x01(\tR\x06commit\x12%\n" +
+	"\x0evisits_version\x18\x04 \x01(\x04R\rvisitsVersion\x12&\n" +
+	"\x06visits\x18\x05 \x03(\v2\x0e.flow.v1.VisitR\x06visits\x12\x16\n" +
+	"\x06erased\x18\x06 \x01(\x03R\x06erased\x12\x14\n" +
+	"\x05slots\x18\a \x01(\rR\x05slots\">\n" +
+	"\fChangesQuery\x12\x14\n" +
+	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\"S\n" +
+	"\rChangedActors\x12\x16\n" +
+	"\x06actors\x18\x01 \x03(\fR\x06actors\x12\x10\n" +
+	"\x03all\x18\x02 \x01(\bR\x03all\x12\x18\n" +
+	"\athrough\x18\x03 \x01(\x04R\athrough\"\xe3\x01\n" +
+	"\bPresence\x12\x16\n" +
+	"\x06server\x18\x01 \x01(\tR\x06server\x12\x1c\n" +
+	"\tprocessor\x18\x02 \x01(\tR\tprocessor\x12\x14\n" +
+	"\x05class\x18\x03 \x01(\tR\x05class\x12\x19\n" +
+	"\bactor_id\x18\x04 \x01(\tR\aactorId\x125\n" +
+	"\x06values\x18\x05 \x03(\v2\x1d.flow.v1.Presence.ValuesEntryR\x06values\x1a9\n" +
+	"\vValuesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\xba\x02\n" +
 	"\vActorsQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x1e\n" +
@@ -12119,7 +12571,7 @@ func file_messages_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 143)
+var file_messages_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 149)
 var file_messages_peer_proto_goTypes = []any{
 	(ReadFallback)(0),               // 0: flow.v1.ReadFallback
 	(MoveStage)(0),                  // 1: flow.v1.MoveStage
@@ -12222,124 +12674,131 @@ var file_messages_peer_proto_goTypes = []any{
 	(*ReadOutcome)(nil),             // 98: flow.v1.ReadOutcome
 	(*OpenReadQuery)(nil),           // 99: flow.v1.OpenReadQuery
 	(*NotificationsQuery)(nil),      // 100: flow.v1.NotificationsQuery
-	(*ActorsQuery)(nil),             // 101: flow.v1.ActorsQuery
-	(*CodeQuery)(nil),               // 102: flow.v1.CodeQuery
-	(*CodeRequest)(nil),             // 103: flow.v1.CodeRequest
-	(*StoredCode)(nil),              // 104: flow.v1.StoredCode
-	(*PinsQuery)(nil),               // 105: flow.v1.PinsQuery
-	(*CanaryQuery)(nil),             // 106: flow.v1.CanaryQuery
-	(*Pin)(nil),                     // 107: flow.v1.Pin
-	(*WorkflowPinsQuery)(nil),       // 108: flow.v1.WorkflowPinsQuery
-	(*WorkflowPin)(nil),             // 109: flow.v1.WorkflowPin
-	(*WorkerJoinRequest)(nil),       // 110: flow.v1.WorkerJoinRequest
-	(*WorkerJoinResponse)(nil),      // 111: flow.v1.WorkerJoinResponse
-	(*ServerAddress)(nil),           // 112: flow.v1.ServerAddress
-	(*WorkerViewRequest)(nil),       // 113: flow.v1.WorkerViewRequest
-	(*WorkerView)(nil),              // 114: flow.v1.WorkerView
-	(*ExternalStatus)(nil),          // 115: flow.v1.ExternalStatus
-	(*WorkerAssignment)(nil),        // 116: flow.v1.WorkerAssignment
-	(*WorkerProbeRequest)(nil),      // 117: flow.v1.WorkerProbeRequest
-	(*WorkerLeaveRequest)(nil),      // 118: flow.v1.WorkerLeaveRequest
-	(*WorkerCredentialRequest)(nil), // 119: flow.v1.WorkerCredentialRequest
-	(*BlobsQuery)(nil),              // 120: flow.v1.BlobsQuery
-	(*CallBlobsQuery)(nil),          // 121: flow.v1.CallBlobsQuery
-	(*CallBlobs)(nil),               // 122: flow.v1.CallBlobs
-	(*HoldBlobsRequest)(nil),        // 123: flow.v1.HoldBlobsRequest
-	(*AllowBlobsRequest)(nil),       // 124: flow.v1.AllowBlobsRequest
-	(*AllowBlobsResponse)(nil),      // 125: flow.v1.AllowBlobsResponse
-	(*CallClaim)(nil),               // 126: flow.v1.CallClaim
-	(*LeaseQuery)(nil),              // 127: flow.v1.LeaseQuery
-	(*LeaseStatus)(nil),             // 128: flow.v1.LeaseStatus
-	(*StoredExpectations)(nil),      // 129: flow.v1.StoredExpectations
-	(*ClassRoute)(nil),              // 130: flow.v1.ClassRoute
-	(*ClassMove)(nil),               // 131: flow.v1.ClassMove
-	(*LargeActor)(nil),              // 132: flow.v1.LargeActor
-	(*ActorTransit)(nil),            // 133: flow.v1.ActorTransit
-	(*MoveQuery)(nil),               // 134: flow.v1.MoveQuery
-	(*AppliedQuery)(nil),            // 135: flow.v1.AppliedQuery
-	(*ShardMove)(nil),               // 136: flow.v1.ShardMove
-	nil,                             // 137: flow.v1.WorkflowSummary.MapsEntry
-	nil,                             // 138: flow.v1.WorkflowSummary.BranchesEntry
-	nil,                             // 139: flow.v1.WorkflowStanding.ToComeEntry
-	nil,                             // 140: flow.v1.ClassMove.SentToEntry
-	nil,                             // 141: flow.v1.ClassMove.ReceivedFromEntry
-	nil,                             // 142: flow.v1.ClassMove.ReleasedToEntry
-	nil,                             // 143: flow.v1.ClassMove.ReleasedFromEntry
-	nil,                             // 144: flow.v1.ShardMove.ReleasedToEntry
-	nil,                             // 145: flow.v1.ShardMove.ReleasedFromEntry
-	(*Reply)(nil),                   // 146: flow.v1.Reply
-	(*ListCallsRequest)(nil),        // 147: flow.v1.ListCallsRequest
-	(*RedriveDead)(nil),             // 148: flow.v1.RedriveDead
-	(*SourcesQuery)(nil),            // 149: flow.v1.SourcesQuery
-	(*PressureQuery)(nil),           // 150: flow.v1.PressureQuery
-	(*ListMailboxesRequest)(nil),    // 151: flow.v1.ListMailboxesRequest
-	(*ItemsRequest)(nil),            // 152: flow.v1.ItemsRequest
-	(*GetJournalRequest)(nil),       // 153: flow.v1.GetJournalRequest
-	(*RepairCall)(nil),              // 154: flow.v1.RepairCall
-	(*ListLimitsRequest)(nil),       // 155: flow.v1.ListLimitsRequest
-	(*ListAnswersRequest)(nil),      // 156: flow.v1.ListAnswersRequest
-	(*GetDemandRequest)(nil),        // 157: flow.v1.GetDemandRequest
-	(*Parcel)(nil),                  // 158: flow.v1.Parcel
-	(*Sight)(nil),                   // 159: flow.v1.Sight
-	(CallState)(0),                  // 160: flow.v1.CallState
-	(*Progress)(nil),                // 161: flow.v1.Progress
-	(*NamedSchedule)(nil),           // 162: flow.v1.NamedSchedule
-	(*DeadLetter)(nil),              // 163: flow.v1.DeadLetter
-	(*Call)(nil),                    // 164: flow.v1.Call
-	(*Gate)(nil),                    // 165: flow.v1.Gate
-	(*ScheduleState)(nil),           // 166: flow.v1.ScheduleState
-	(*Explanation)(nil),             // 167: flow.v1.Explanation
-	(*AttemptLog)(nil),              // 168: flow.v1.AttemptLog
-	(*Replies)(nil),                 // 169: flow.v1.Replies
-	(*SinkProgress)(nil),            // 170: flow.v1.SinkProgress
-	(*SourceReport)(nil),            // 171: flow.v1.SourceReport
-	(*Pressure)(nil),                // 172: flow.v1.Pressure
-	(*ListMailboxesResponse)(nil),   // 173: flow.v1.ListMailboxesResponse
-	(*ListLimitsResponse)(nil),      // 174: flow.v1.ListLimitsResponse
-	(*ListActorsResponse)(nil),      // 175: flow.v1.ListActorsResponse
-	(*ItemsResponse)(nil),           // 176: flow.v1.ItemsResponse
-	(*Journal)(nil),                 // 177: flow.v1.Journal
-	(*MapPage)(nil),                 // 178: flow.v1.MapPage
-	(*WatchActorResponse)(nil),      // 179: flow.v1.WatchActorResponse
-	(*DemandReport)(nil),            // 180: flow.v1.DemandReport
-	(*BlobRecords)(nil),             // 181: flow.v1.BlobRecords
-	(*Recording)(nil),               // 182: flow.v1.Recording
-	(*CanaryCounts)(nil),            // 183: flow.v1.CanaryCounts
-	(*ListAnswersResponse)(nil),     // 184: flow.v1.ListAnswersResponse
-	(*Stay)(nil),                    // 185: flow.v1.Stay
-	(*EraseActor)(nil),              // 186: flow.v1.EraseActor
-	(*ActorData)(nil),               // 187: flow.v1.ActorData
-	(*GroupLoad)(nil),               // 188: flow.v1.GroupLoad
-	(*Start)(nil),                   // 189: flow.v1.Start
-	(*Enqueue)(nil),                 // 190: flow.v1.Enqueue
-	(*NodeInfo)(nil),                // 191: flow.v1.NodeInfo
-	(*GroupPlacement)(nil),          // 192: flow.v1.GroupPlacement
-	(*Notice)(nil),                  // 193: flow.v1.Notice
-	(*LogPlace)(nil),                // 194: flow.v1.LogPlace
-	(*Manifest)(nil),                // 195: flow.v1.Manifest
-	(*Bind)(nil),                    // 196: flow.v1.Bind
-	(*Deliveries)(nil),              // 197: flow.v1.Deliveries
-	(*Code)(nil),                    // 198: flow.v1.Code
-	(*Function)(nil),                // 199: flow.v1.Function
-	(*ValuePeriod)(nil),             // 200: flow.v1.ValuePeriod
-	(*MissingMethod)(nil),           // 201: flow.v1.MissingMethod
-	(*MapRange)(nil),                // 202: flow.v1.MapRange
-	(*MapInfo)(nil),                 // 203: flow.v1.MapInfo
-	(*Failure)(nil),                 // 204: flow.v1.Failure
-	(*ActorFilter)(nil),             // 205: flow.v1.ActorFilter
-	(*ErrorInfo)(nil),               // 206: flow.v1.ErrorInfo
-	(*Object)(nil),                  // 207: flow.v1.Object
-	(*Repository)(nil),              // 208: flow.v1.Repository
-	(*SetUpload)(nil),               // 209: flow.v1.SetUpload
-	(*BlobRecord)(nil),              // 210: flow.v1.BlobRecord
-	(*KeyRules)(nil),                // 211: flow.v1.KeyRules
-	(*Route)(nil),                   // 212: flow.v1.Route
-	(*MovedActor)(nil),              // 213: flow.v1.MovedActor
+	(*ActorVersionQuery)(nil),       // 101: flow.v1.ActorVersionQuery
+	(*ActorVersion)(nil),            // 102: flow.v1.ActorVersion
+	(*ChangesQuery)(nil),            // 103: flow.v1.ChangesQuery
+	(*ChangedActors)(nil),           // 104: flow.v1.ChangedActors
+	(*Presence)(nil),                // 105: flow.v1.Presence
+	(*ActorsQuery)(nil),             // 106: flow.v1.ActorsQuery
+	(*CodeQuery)(nil),               // 107: flow.v1.CodeQuery
+	(*CodeRequest)(nil),             // 108: flow.v1.CodeRequest
+	(*StoredCode)(nil),              // 109: flow.v1.StoredCode
+	(*PinsQuery)(nil),               // 110: flow.v1.PinsQuery
+	(*CanaryQuery)(nil),             // 111: flow.v1.CanaryQuery
+	(*Pin)(nil),                     // 112: flow.v1.Pin
+	(*WorkflowPinsQuery)(nil),       // 113: flow.v1.WorkflowPinsQuery
+	(*WorkflowPin)(nil),             // 114: flow.v1.WorkflowPin
+	(*WorkerJoinRequest)(nil),       // 115: flow.v1.WorkerJoinRequest
+	(*WorkerJoinResponse)(nil),      // 116: flow.v1.WorkerJoinResponse
+	(*ServerAddress)(nil),           // 117: flow.v1.ServerAddress
+	(*WorkerViewRequest)(nil),       // 118: flow.v1.WorkerViewRequest
+	(*WorkerView)(nil),              // 119: flow.v1.WorkerView
+	(*ExternalStatus)(nil),          // 120: flow.v1.ExternalStatus
+	(*WorkerAssignment)(nil),        // 121: flow.v1.WorkerAssignment
+	(*WorkerProbeRequest)(nil),      // 122: flow.v1.WorkerProbeRequest
+	(*WorkerLeaveRequest)(nil),      // 123: flow.v1.WorkerLeaveRequest
+	(*WorkerCredentialRequest)(nil), // 124: flow.v1.WorkerCredentialRequest
+	(*BlobsQuery)(nil),              // 125: flow.v1.BlobsQuery
+	(*CallBlobsQuery)(nil),          // 126: flow.v1.CallBlobsQuery
+	(*CallBlobs)(nil),               // 127: flow.v1.CallBlobs
+	(*HoldBlobsRequest)(nil),        // 128: flow.v1.HoldBlobsRequest
+	(*AllowBlobsRequest)(nil),       // 129: flow.v1.AllowBlobsRequest
+	(*AllowBlobsResponse)(nil),      // 130: flow.v1.AllowBlobsResponse
+	(*CallClaim)(nil),               // 131: flow.v1.CallClaim
+	(*LeaseQuery)(nil),              // 132: flow.v1.LeaseQuery
+	(*LeaseStatus)(nil),             // 133: flow.v1.LeaseStatus
+	(*StoredExpectations)(nil),      // 134: flow.v1.StoredExpectations
+	(*ClassRoute)(nil),              // 135: flow.v1.ClassRoute
+	(*ClassMove)(nil),               // 136: flow.v1.ClassMove
+	(*LargeActor)(nil),              // 137: flow.v1.LargeActor
+	(*ActorTransit)(nil),            // 138: flow.v1.ActorTransit
+	(*MoveQuery)(nil),               // 139: flow.v1.MoveQuery
+	(*AppliedQuery)(nil),            // 140: flow.v1.AppliedQuery
+	(*ShardMove)(nil),               // 141: flow.v1.ShardMove
+	nil,                             // 142: flow.v1.WorkflowSummary.MapsEntry
+	nil,                             // 143: flow.v1.WorkflowSummary.BranchesEntry
+	nil,                             // 144: flow.v1.WorkflowStanding.ToComeEntry
+	nil,                             // 145: flow.v1.Presence.ValuesEntry
+	nil,                             // 146: flow.v1.ClassMove.SentToEntry
+	nil,                             // 147: flow.v1.ClassMove.ReceivedFromEntry
+	nil,                             // 148: flow.v1.ClassMove.ReleasedToEntry
+	nil,                             // 149: flow.v1.ClassMove.ReleasedFromEntry
+	nil,                             // 150: flow.v1.ShardMove.ReleasedToEntry
+	nil,                             // 151: flow.v1.ShardMove.ReleasedFromEntry
+	(*Reply)(nil),                   // 152: flow.v1.Reply
+	(*ListCallsRequest)(nil),        // 153: flow.v1.ListCallsRequest
+	(*RedriveDead)(nil),             // 154: flow.v1.RedriveDead
+	(*SourcesQuery)(nil),            // 155: flow.v1.SourcesQuery
+	(*PressureQuery)(nil),           // 156: flow.v1.PressureQuery
+	(*ListMailboxesRequest)(nil),    // 157: flow.v1.ListMailboxesRequest
+	(*ItemsRequest)(nil),            // 158: flow.v1.ItemsRequest
+	(*GetJournalRequest)(nil),       // 159: flow.v1.GetJournalRequest
+	(*RepairCall)(nil),              // 160: flow.v1.RepairCall
+	(*ListLimitsRequest)(nil),       // 161: flow.v1.ListLimitsRequest
+	(*ListAnswersRequest)(nil),      // 162: flow.v1.ListAnswersRequest
+	(*GetDemandRequest)(nil),        // 163: flow.v1.GetDemandRequest
+	(*Parcel)(nil),                  // 164: flow.v1.Parcel
+	(*Sight)(nil),                   // 165: flow.v1.Sight
+	(CallState)(0),                  // 166: flow.v1.CallState
+	(*Progress)(nil),                // 167: flow.v1.Progress
+	(*NamedSchedule)(nil),           // 168: flow.v1.NamedSchedule
+	(*DeadLetter)(nil),              // 169: flow.v1.DeadLetter
+	(*Call)(nil),                    // 170: flow.v1.Call
+	(*Gate)(nil),                    // 171: flow.v1.Gate
+	(*ScheduleState)(nil),           // 172: flow.v1.ScheduleState
+	(*Explanation)(nil),             // 173: flow.v1.Explanation
+	(*AttemptLog)(nil),              // 174: flow.v1.AttemptLog
+	(*Replies)(nil),                 // 175: flow.v1.Replies
+	(*SinkProgress)(nil),            // 176: flow.v1.SinkProgress
+	(*SourceReport)(nil),            // 177: flow.v1.SourceReport
+	(*Pressure)(nil),                // 178: flow.v1.Pressure
+	(*ListMailboxesResponse)(nil),   // 179: flow.v1.ListMailboxesResponse
+	(*ListLimitsResponse)(nil),      // 180: flow.v1.ListLimitsResponse
+	(*ListActorsResponse)(nil),      // 181: flow.v1.ListActorsResponse
+	(*ItemsResponse)(nil),           // 182: flow.v1.ItemsResponse
+	(*Journal)(nil),                 // 183: flow.v1.Journal
+	(*MapPage)(nil),                 // 184: flow.v1.MapPage
+	(*WatchActorResponse)(nil),      // 185: flow.v1.WatchActorResponse
+	(*DemandReport)(nil),            // 186: flow.v1.DemandReport
+	(*BlobRecords)(nil),             // 187: flow.v1.BlobRecords
+	(*Recording)(nil),               // 188: flow.v1.Recording
+	(*CanaryCounts)(nil),            // 189: flow.v1.CanaryCounts
+	(*ListAnswersResponse)(nil),     // 190: flow.v1.ListAnswersResponse
+	(*Stay)(nil),                    // 191: flow.v1.Stay
+	(*EraseActor)(nil),              // 192: flow.v1.EraseActor
+	(*ActorData)(nil),               // 193: flow.v1.ActorData
+	(*GroupLoad)(nil),               // 194: flow.v1.GroupLoad
+	(*Start)(nil),                   // 195: flow.v1.Start
+	(*Enqueue)(nil),                 // 196: flow.v1.Enqueue
+	(*NodeInfo)(nil),                // 197: flow.v1.NodeInfo
+	(*GroupPlacement)(nil),          // 198: flow.v1.GroupPlacement
+	(*Notice)(nil),                  // 199: flow.v1.Notice
+	(*LogPlace)(nil),                // 200: flow.v1.LogPlace
+	(*Manifest)(nil),                // 201: flow.v1.Manifest
+	(*Bind)(nil),                    // 202: flow.v1.Bind
+	(*Deliveries)(nil),              // 203: flow.v1.Deliveries
+	(*Code)(nil),                    // 204: flow.v1.Code
+	(*Function)(nil),                // 205: flow.v1.Function
+	(*ValuePeriod)(nil),             // 206: flow.v1.ValuePeriod
+	(*MissingMethod)(nil),           // 207: flow.v1.MissingMethod
+	(*MapRange)(nil),                // 208: flow.v1.MapRange
+	(*MapInfo)(nil),                 // 209: flow.v1.MapInfo
+	(*Visit)(nil),                   // 210: flow.v1.Visit
+	(*Failure)(nil),                 // 211: flow.v1.Failure
+	(*ActorFilter)(nil),             // 212: flow.v1.ActorFilter
+	(*ErrorInfo)(nil),               // 213: flow.v1.ErrorInfo
+	(*Object)(nil),                  // 214: flow.v1.Object
+	(*Repository)(nil),              // 215: flow.v1.Repository
+	(*SetUpload)(nil),               // 216: flow.v1.SetUpload
+	(*BlobRecord)(nil),              // 217: flow.v1.BlobRecord
+	(*KeyRules)(nil),                // 218: flow.v1.KeyRules
+	(*Route)(nil),                   // 219: flow.v1.Route
+	(*MovedActor)(nil),              // 220: flow.v1.MovedActor
 }
 var file_messages_peer_proto_depIdxs = []int32{
-	146, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
+	152, // 0: flow.v1.ProposeResponse.reply:type_name -> flow.v1.Reply
 	26,  // 1: flow.v1.QueryRequest.call:type_name -> flow.v1.CallQuery
-	147, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
+	153, // 2: flow.v1.QueryRequest.list:type_name -> flow.v1.ListCallsRequest
 	27,  // 3: flow.v1.QueryRequest.stats:type_name -> flow.v1.StatsQuery
 	28,  // 4: flow.v1.QueryRequest.gates:type_name -> flow.v1.GatesQuery
 	29,  // 5: flow.v1.QueryRequest.chunks:type_name -> flow.v1.ChunksQuery
@@ -12348,192 +12807,199 @@ var file_messages_peer_proto_depIdxs = []int32{
 	32,  // 8: flow.v1.QueryRequest.named_schedules:type_name -> flow.v1.NamedSchedulesQuery
 	68,  // 9: flow.v1.QueryRequest.explain:type_name -> flow.v1.ExplainQuery
 	69,  // 10: flow.v1.QueryRequest.logs:type_name -> flow.v1.LogsQuery
-	148, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
+	154, // 11: flow.v1.QueryRequest.redrive:type_name -> flow.v1.RedriveDead
 	8,   // 12: flow.v1.QueryRequest.find:type_name -> flow.v1.FindQuery
 	9,   // 13: flow.v1.QueryRequest.sinks:type_name -> flow.v1.SinksQuery
-	149, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
-	150, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
+	155, // 14: flow.v1.QueryRequest.sources:type_name -> flow.v1.SourcesQuery
+	156, // 15: flow.v1.QueryRequest.pressure:type_name -> flow.v1.PressureQuery
 	10,  // 16: flow.v1.QueryRequest.waiting:type_name -> flow.v1.WaitingQuery
 	13,  // 17: flow.v1.QueryRequest.standings:type_name -> flow.v1.StandingsQuery
 	15,  // 18: flow.v1.QueryRequest.workflow:type_name -> flow.v1.WorkflowQuery
 	16,  // 19: flow.v1.QueryRequest.calls:type_name -> flow.v1.CallsQuery
 	17,  // 20: flow.v1.QueryRequest.key:type_name -> flow.v1.KeyQuery
 	20,  // 21: flow.v1.QueryRequest.resolve:type_name -> flow.v1.ResolveQuery
-	151, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
-	101, // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
-	152, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
-	153, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
-	154, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
-	105, // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
-	155, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
-	102, // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
+	157, // 22: flow.v1.QueryRequest.mailboxes:type_name -> flow.v1.ListMailboxesRequest
+	106, // 23: flow.v1.QueryRequest.actors:type_name -> flow.v1.ActorsQuery
+	158, // 24: flow.v1.QueryRequest.items:type_name -> flow.v1.ItemsRequest
+	159, // 25: flow.v1.QueryRequest.journal:type_name -> flow.v1.GetJournalRequest
+	160, // 26: flow.v1.QueryRequest.repair:type_name -> flow.v1.RepairCall
+	110, // 27: flow.v1.QueryRequest.pins:type_name -> flow.v1.PinsQuery
+	161, // 28: flow.v1.QueryRequest.limits:type_name -> flow.v1.ListLimitsRequest
+	107, // 29: flow.v1.QueryRequest.code:type_name -> flow.v1.CodeQuery
 	38,  // 30: flow.v1.QueryRequest.actor_data:type_name -> flow.v1.ActorDataQuery
 	37,  // 31: flow.v1.QueryRequest.erasable:type_name -> flow.v1.ErasableQuery
 	42,  // 32: flow.v1.QueryRequest.release:type_name -> flow.v1.ReleaseProgress
 	93,  // 33: flow.v1.QueryRequest.read:type_name -> flow.v1.ReadQuery
 	92,  // 34: flow.v1.QueryRequest.map:type_name -> flow.v1.MapQuery
 	100, // 35: flow.v1.QueryRequest.notifications:type_name -> flow.v1.NotificationsQuery
-	74,  // 36: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
-	78,  // 37: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
-	80,  // 38: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
-	11,  // 39: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
-	120, // 40: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
-	121, // 41: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
-	108, // 42: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
-	25,  // 43: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
-	127, // 44: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
-	106, // 45: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
-	18,  // 46: flow.v1.QueryRequest.former_owner:type_name -> flow.v1.FormerOwnerQuery
-	135, // 47: flow.v1.QueryRequest.applied_from:type_name -> flow.v1.AppliedQuery
-	134, // 48: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
-	156, // 49: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
-	157, // 50: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
-	147, // 51: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
-	12,  // 52: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
-	158, // 53: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
-	159, // 54: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
-	137, // 55: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
-	138, // 56: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
-	160, // 57: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
-	161, // 58: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
-	139, // 59: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
-	24,  // 60: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
-	21,  // 61: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
-	162, // 62: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
-	163, // 63: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
-	164, // 64: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
-	43,  // 65: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
-	44,  // 66: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
-	165, // 67: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
-	30,  // 68: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
-	166, // 69: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
-	35,  // 70: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
-	33,  // 71: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
-	167, // 72: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
-	168, // 73: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
-	169, // 74: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
-	170, // 75: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
-	171, // 76: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
-	172, // 77: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
-	14,  // 78: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
-	23,  // 79: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
-	173, // 80: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
-	174, // 81: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
-	175, // 82: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
-	176, // 83: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
-	177, // 84: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
-	146, // 85: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
-	107, // 86: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
-	104, // 87: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
-	39,  // 88: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
-	40,  // 89: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
-	42,  // 90: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
-	94,  // 91: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
-	178, // 92: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
-	179, // 93: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
-	75,  // 94: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
-	79,  // 95: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
-	81,  // 96: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
-	12,  // 97: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
-	180, // 98: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
-	181, // 99: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
-	122, // 100: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
-	182, // 101: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
-	109, // 102: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
-	128, // 103: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
-	183, // 104: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
-	19,  // 105: flow.v1.QueryResponse.former_owner:type_name -> flow.v1.FormerOwnerAnswer
-	184, // 106: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
-	136, // 107: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
-	185, // 108: flow.v1.QueryResponse.stay:type_name -> flow.v1.Stay
-	186, // 109: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
-	186, // 110: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
-	187, // 111: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
-	41,  // 112: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
-	164, // 113: flow.v1.CallPage.calls:type_name -> flow.v1.Call
-	188, // 114: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
-	164, // 115: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
-	164, // 116: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
-	189, // 117: flow.v1.Starts.starts:type_name -> flow.v1.Start
-	53,  // 118: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
-	53,  // 119: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
-	190, // 120: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
-	164, // 121: flow.v1.CallResponse.call:type_name -> flow.v1.Call
-	60,  // 122: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
-	191, // 123: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
-	192, // 124: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
-	193, // 125: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
-	76,  // 126: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
-	77,  // 127: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
-	77,  // 128: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
-	194, // 129: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
-	194, // 130: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
-	161, // 131: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
-	195, // 132: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
-	195, // 133: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
-	196, // 134: flow.v1.StoredBindings.topics:type_name -> flow.v1.Bind
-	197, // 135: flow.v1.StoredBindings.awaited:type_name -> flow.v1.Deliveries
-	198, // 136: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
-	199, // 137: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
-	200, // 138: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
-	89,  // 139: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
-	199, // 140: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
-	199, // 141: flow.v1.ValueReview.before:type_name -> flow.v1.Function
-	199, // 142: flow.v1.ValueReview.after:type_name -> flow.v1.Function
-	195, // 143: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
-	200, // 144: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
-	91,  // 145: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
-	201, // 146: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
-	198, // 147: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
-	202, // 148: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
-	0,   // 149: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
-	189, // 150: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
-	95,  // 151: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
-	96,  // 152: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
-	0,   // 153: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
-	203, // 154: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
-	189, // 155: flow.v1.SlotRead.start:type_name -> flow.v1.Start
-	2,   // 156: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
-	204, // 157: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
-	0,   // 158: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
-	202, // 159: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
-	185, // 160: flow.v1.NotificationsQuery.stay:type_name -> flow.v1.Stay
-	205, // 161: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
-	102, // 162: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
-	198, // 163: flow.v1.Pin.code:type_name -> flow.v1.Code
-	206, // 164: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
-	112, // 165: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
-	112, // 166: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
-	192, // 167: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
-	207, // 168: flow.v1.WorkerView.node:type_name -> flow.v1.Object
-	208, // 169: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
-	116, // 170: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
-	207, // 171: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
-	115, // 172: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
-	207, // 173: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
-	207, // 174: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
-	207, // 175: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
-	209, // 176: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
-	210, // 177: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
-	211, // 178: flow.v1.ClassRoute.key:type_name -> flow.v1.KeyRules
-	212, // 179: flow.v1.ClassMove.route:type_name -> flow.v1.Route
-	1,   // 180: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
-	213, // 181: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
-	197, // 182: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
-	140, // 183: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
-	141, // 184: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
-	132, // 185: flow.v1.ClassMove.large:type_name -> flow.v1.LargeActor
-	142, // 186: flow.v1.ClassMove.released_to:type_name -> flow.v1.ClassMove.ReleasedToEntry
-	143, // 187: flow.v1.ClassMove.released_from:type_name -> flow.v1.ClassMove.ReleasedFromEntry
-	213, // 188: flow.v1.LargeActor.actor:type_name -> flow.v1.MovedActor
-	144, // 189: flow.v1.ShardMove.released_to:type_name -> flow.v1.ShardMove.ReleasedToEntry
-	145, // 190: flow.v1.ShardMove.released_from:type_name -> flow.v1.ShardMove.ReleasedFromEntry
-	22,  // 191: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
-	192, // [192:192] is the sub-list for method output_type
-	192, // [192:192] is the sub-list for method input_type
-	192, // [192:192] is the sub-list for extension type_name
-	192, // [192:192] is the sub-list for extension extendee
-	0,   // [0:192] is the sub-list for field type_name
+	101, // 36: flow.v1.QueryRequest.actor_version:type_name -> flow.v1.ActorVersionQuery
+	103, // 37: flow.v1.QueryRequest.changes:type_name -> flow.v1.ChangesQuery
+	74,  // 38: flow.v1.QueryRequest.metrics:type_name -> flow.v1.MetricsQuery
+	78,  // 39: flow.v1.QueryRequest.busiest:type_name -> flow.v1.BusiestQuery
+	80,  // 40: flow.v1.QueryRequest.activity:type_name -> flow.v1.ActivityQuery
+	11,  // 41: flow.v1.QueryRequest.backlogs:type_name -> flow.v1.BacklogsQuery
+	125, // 42: flow.v1.QueryRequest.blobs:type_name -> flow.v1.BlobsQuery
+	126, // 43: flow.v1.QueryRequest.call_blobs:type_name -> flow.v1.CallBlobsQuery
+	113, // 44: flow.v1.QueryRequest.workflow_pins:type_name -> flow.v1.WorkflowPinsQuery
+	25,  // 45: flow.v1.QueryRequest.recording:type_name -> flow.v1.RecordingQuery
+	132, // 46: flow.v1.QueryRequest.lease:type_name -> flow.v1.LeaseQuery
+	111, // 47: flow.v1.QueryRequest.canary:type_name -> flow.v1.CanaryQuery
+	18,  // 48: flow.v1.QueryRequest.former_owner:type_name -> flow.v1.FormerOwnerQuery
+	140, // 49: flow.v1.QueryRequest.applied_from:type_name -> flow.v1.AppliedQuery
+	139, // 50: flow.v1.QueryRequest.move:type_name -> flow.v1.MoveQuery
+	162, // 51: flow.v1.QueryRequest.answers:type_name -> flow.v1.ListAnswersRequest
+	163, // 52: flow.v1.QueryRequest.demand:type_name -> flow.v1.GetDemandRequest
+	153, // 53: flow.v1.FindQuery.list:type_name -> flow.v1.ListCallsRequest
+	12,  // 54: flow.v1.Backlog.queues:type_name -> flow.v1.Backlog
+	164, // 55: flow.v1.FormerOwnerQuery.probe:type_name -> flow.v1.Parcel
+	165, // 56: flow.v1.ResolveQuery.sight:type_name -> flow.v1.Sight
+	142, // 57: flow.v1.WorkflowSummary.maps:type_name -> flow.v1.WorkflowSummary.MapsEntry
+	143, // 58: flow.v1.WorkflowSummary.branches:type_name -> flow.v1.WorkflowSummary.BranchesEntry
+	166, // 59: flow.v1.WorkflowStanding.state:type_name -> flow.v1.CallState
+	167, // 60: flow.v1.WorkflowStanding.progress:type_name -> flow.v1.Progress
+	144, // 61: flow.v1.WorkflowStanding.to_come:type_name -> flow.v1.WorkflowStanding.ToComeEntry
+	24,  // 62: flow.v1.WorkflowStanding.members:type_name -> flow.v1.KeptMember
+	21,  // 63: flow.v1.WorkflowStanding.summary:type_name -> flow.v1.WorkflowSummary
+	168, // 64: flow.v1.NamedSchedules.schedules:type_name -> flow.v1.NamedSchedule
+	169, // 65: flow.v1.DeadPage.letters:type_name -> flow.v1.DeadLetter
+	170, // 66: flow.v1.QueryResponse.call:type_name -> flow.v1.Call
+	43,  // 67: flow.v1.QueryResponse.page:type_name -> flow.v1.CallPage
+	44,  // 68: flow.v1.QueryResponse.stats:type_name -> flow.v1.Stats
+	171, // 69: flow.v1.QueryResponse.gate:type_name -> flow.v1.Gate
+	30,  // 70: flow.v1.QueryResponse.chunks:type_name -> flow.v1.Chunks
+	172, // 71: flow.v1.QueryResponse.schedules:type_name -> flow.v1.ScheduleState
+	35,  // 72: flow.v1.QueryResponse.dead:type_name -> flow.v1.DeadPage
+	33,  // 73: flow.v1.QueryResponse.named_schedules:type_name -> flow.v1.NamedSchedules
+	173, // 74: flow.v1.QueryResponse.explanation:type_name -> flow.v1.Explanation
+	174, // 75: flow.v1.QueryResponse.logs:type_name -> flow.v1.AttemptLog
+	175, // 76: flow.v1.QueryResponse.redriven:type_name -> flow.v1.Replies
+	176, // 77: flow.v1.QueryResponse.sinks:type_name -> flow.v1.SinkProgress
+	177, // 78: flow.v1.QueryResponse.sources:type_name -> flow.v1.SourceReport
+	178, // 79: flow.v1.QueryResponse.pressure:type_name -> flow.v1.Pressure
+	14,  // 80: flow.v1.QueryResponse.standings:type_name -> flow.v1.Standing
+	23,  // 81: flow.v1.QueryResponse.workflow:type_name -> flow.v1.WorkflowStanding
+	179, // 82: flow.v1.QueryResponse.mailboxes:type_name -> flow.v1.ListMailboxesResponse
+	180, // 83: flow.v1.QueryResponse.limits:type_name -> flow.v1.ListLimitsResponse
+	181, // 84: flow.v1.QueryResponse.actors:type_name -> flow.v1.ListActorsResponse
+	182, // 85: flow.v1.QueryResponse.items:type_name -> flow.v1.ItemsResponse
+	183, // 86: flow.v1.QueryResponse.journal:type_name -> flow.v1.Journal
+	152, // 87: flow.v1.QueryResponse.repair:type_name -> flow.v1.Reply
+	112, // 88: flow.v1.QueryResponse.pins:type_name -> flow.v1.Pin
+	109, // 89: flow.v1.QueryResponse.code:type_name -> flow.v1.StoredCode
+	39,  // 90: flow.v1.QueryResponse.actor_data:type_name -> flow.v1.ActorDataPage
+	40,  // 91: flow.v1.QueryResponse.erasable:type_name -> flow.v1.ErasablePage
+	42,  // 92: flow.v1.QueryResponse.release:type_name -> flow.v1.ReleaseProgress
+	94,  // 93: flow.v1.QueryResponse.read:type_name -> flow.v1.ReadPlan
+	184, // 94: flow.v1.QueryResponse.map:type_name -> flow.v1.MapPage
+	185, // 95: flow.v1.QueryResponse.notifications:type_name -> flow.v1.WatchActorResponse
+	75,  // 96: flow.v1.QueryResponse.metrics:type_name -> flow.v1.StoredMetrics
+	79,  // 97: flow.v1.QueryResponse.busiest:type_name -> flow.v1.RankedSocket
+	81,  // 98: flow.v1.QueryResponse.activity:type_name -> flow.v1.SocketActivity
+	12,  // 99: flow.v1.QueryResponse.backlogs:type_name -> flow.v1.Backlog
+	186, // 100: flow.v1.QueryResponse.demand:type_name -> flow.v1.DemandReport
+	187, // 101: flow.v1.QueryResponse.blobs:type_name -> flow.v1.BlobRecords
+	127, // 102: flow.v1.QueryResponse.call_blobs:type_name -> flow.v1.CallBlobs
+	188, // 103: flow.v1.QueryResponse.recording:type_name -> flow.v1.Recording
+	114, // 104: flow.v1.QueryResponse.workflow_pins:type_name -> flow.v1.WorkflowPin
+	133, // 105: flow.v1.QueryResponse.lease:type_name -> flow.v1.LeaseStatus
+	189, // 106: flow.v1.QueryResponse.canary:type_name -> flow.v1.CanaryCounts
+	19,  // 107: flow.v1.QueryResponse.former_owner:type_name -> flow.v1.FormerOwnerAnswer
+	190, // 108: flow.v1.QueryResponse.answers:type_name -> flow.v1.ListAnswersResponse
+	141, // 109: flow.v1.QueryResponse.move:type_name -> flow.v1.ShardMove
+	191, // 110: flow.v1.QueryResponse.stay:type_name -> flow.v1.Stay
+	102, // 111: flow.v1.QueryResponse.actor_version:type_name -> flow.v1.ActorVersion
+	104, // 112: flow.v1.QueryResponse.changes:type_name -> flow.v1.ChangedActors
+	192, // 113: flow.v1.ErasableQuery.actors:type_name -> flow.v1.EraseActor
+	192, // 114: flow.v1.ErasableQuery.classes:type_name -> flow.v1.EraseActor
+	193, // 115: flow.v1.ActorDataPage.actors:type_name -> flow.v1.ActorData
+	41,  // 116: flow.v1.ErasablePage.calls:type_name -> flow.v1.Erasable
+	170, // 117: flow.v1.CallPage.calls:type_name -> flow.v1.Call
+	194, // 118: flow.v1.Stats.load:type_name -> flow.v1.GroupLoad
+	170, // 119: flow.v1.AwaitResponse.call:type_name -> flow.v1.Call
+	170, // 120: flow.v1.AwaitSomeResponse.calls:type_name -> flow.v1.Call
+	195, // 121: flow.v1.Starts.starts:type_name -> flow.v1.Start
+	53,  // 122: flow.v1.KeepAlive.held:type_name -> flow.v1.Held
+	53,  // 123: flow.v1.KeepAliveAck.void:type_name -> flow.v1.Held
+	196, // 124: flow.v1.CallRequest.enqueue:type_name -> flow.v1.Enqueue
+	170, // 125: flow.v1.CallResponse.call:type_name -> flow.v1.Call
+	60,  // 126: flow.v1.ServersResponse.servers:type_name -> flow.v1.Server
+	197, // 127: flow.v1.Gossip.node:type_name -> flow.v1.NodeInfo
+	198, // 128: flow.v1.PlacementsResponse.placements:type_name -> flow.v1.GroupPlacement
+	199, // 129: flow.v1.PollResponse.notices:type_name -> flow.v1.Notice
+	76,  // 130: flow.v1.StoredMetrics.series:type_name -> flow.v1.StoredSeries
+	77,  // 131: flow.v1.StoredSeries.steps:type_name -> flow.v1.StoredStep
+	77,  // 132: flow.v1.StoredSeries.children:type_name -> flow.v1.StoredStep
+	200, // 133: flow.v1.PrintedQuery.after:type_name -> flow.v1.LogPlace
+	200, // 134: flow.v1.PrintedAnswer.place:type_name -> flow.v1.LogPlace
+	167, // 135: flow.v1.PrintedAnswer.progress:type_name -> flow.v1.Progress
+	201, // 136: flow.v1.StagedManifest.manifest:type_name -> flow.v1.Manifest
+	201, // 137: flow.v1.StagedManifest.held:type_name -> flow.v1.Manifest
+	202, // 138: flow.v1.StoredBindings.topics:type_name -> flow.v1.Bind
+	203, // 139: flow.v1.StoredBindings.awaited:type_name -> flow.v1.Deliveries
+	204, // 140: flow.v1.PreviousCode.code:type_name -> flow.v1.Code
+	205, // 141: flow.v1.PreviousCode.functions:type_name -> flow.v1.Function
+	206, // 142: flow.v1.ValueHistory.periods:type_name -> flow.v1.ValuePeriod
+	89,  // 143: flow.v1.ValueHistory.review:type_name -> flow.v1.ValueReview
+	205, // 144: flow.v1.ValueHistory.unchecked:type_name -> flow.v1.Function
+	205, // 145: flow.v1.ValueReview.before:type_name -> flow.v1.Function
+	205, // 146: flow.v1.ValueReview.after:type_name -> flow.v1.Function
+	201, // 147: flow.v1.ValueReview.manifest:type_name -> flow.v1.Manifest
+	206, // 148: flow.v1.ValueReview.periods:type_name -> flow.v1.ValuePeriod
+	91,  // 149: flow.v1.StoredVersions.versions:type_name -> flow.v1.StoredVersion
+	207, // 150: flow.v1.StoredVersions.missing_methods:type_name -> flow.v1.MissingMethod
+	204, // 151: flow.v1.StoredVersion.code:type_name -> flow.v1.Code
+	208, // 152: flow.v1.MapQuery.range:type_name -> flow.v1.MapRange
+	0,   // 153: flow.v1.ReadPlan.fallback:type_name -> flow.v1.ReadFallback
+	195, // 154: flow.v1.ReadPlan.start:type_name -> flow.v1.Start
+	95,  // 155: flow.v1.ReadPlan.slots:type_name -> flow.v1.ReadSlot
+	96,  // 156: flow.v1.ReadPlan.actors:type_name -> flow.v1.ReadState
+	0,   // 157: flow.v1.ReadState.fallback:type_name -> flow.v1.ReadFallback
+	209, // 158: flow.v1.ReadState.maps:type_name -> flow.v1.MapInfo
+	210, // 159: flow.v1.ReadState.visits:type_name -> flow.v1.Visit
+	195, // 160: flow.v1.SlotRead.start:type_name -> flow.v1.Start
+	2,   // 161: flow.v1.ReadOutcome.status:type_name -> flow.v1.ReadOutcome.Status
+	211, // 162: flow.v1.ReadOutcome.failure:type_name -> flow.v1.Failure
+	0,   // 163: flow.v1.ReadOutcome.fallback:type_name -> flow.v1.ReadFallback
+	208, // 164: flow.v1.OpenReadQuery.range:type_name -> flow.v1.MapRange
+	191, // 165: flow.v1.NotificationsQuery.stay:type_name -> flow.v1.Stay
+	210, // 166: flow.v1.ActorVersion.visits:type_name -> flow.v1.Visit
+	145, // 167: flow.v1.Presence.values:type_name -> flow.v1.Presence.ValuesEntry
+	212, // 168: flow.v1.ActorsQuery.where:type_name -> flow.v1.ActorFilter
+	107, // 169: flow.v1.CodeRequest.query:type_name -> flow.v1.CodeQuery
+	204, // 170: flow.v1.Pin.code:type_name -> flow.v1.Code
+	213, // 171: flow.v1.WorkerJoinResponse.error:type_name -> flow.v1.ErrorInfo
+	117, // 172: flow.v1.WorkerJoinResponse.servers:type_name -> flow.v1.ServerAddress
+	117, // 173: flow.v1.WorkerView.servers:type_name -> flow.v1.ServerAddress
+	198, // 174: flow.v1.WorkerView.placements:type_name -> flow.v1.GroupPlacement
+	214, // 175: flow.v1.WorkerView.node:type_name -> flow.v1.Object
+	215, // 176: flow.v1.WorkerView.repositories:type_name -> flow.v1.Repository
+	121, // 177: flow.v1.WorkerView.assignments:type_name -> flow.v1.WorkerAssignment
+	214, // 178: flow.v1.WorkerView.standby:type_name -> flow.v1.Object
+	120, // 179: flow.v1.WorkerView.external:type_name -> flow.v1.ExternalStatus
+	214, // 180: flow.v1.WorkerAssignment.processor:type_name -> flow.v1.Object
+	214, // 181: flow.v1.WorkerAssignment.next:type_name -> flow.v1.Object
+	214, // 182: flow.v1.WorkerAssignment.deployment:type_name -> flow.v1.Object
+	216, // 183: flow.v1.CallBlobs.upload:type_name -> flow.v1.SetUpload
+	217, // 184: flow.v1.HoldBlobsRequest.blobs:type_name -> flow.v1.BlobRecord
+	218, // 185: flow.v1.ClassRoute.key:type_name -> flow.v1.KeyRules
+	219, // 186: flow.v1.ClassMove.route:type_name -> flow.v1.Route
+	1,   // 187: flow.v1.ClassMove.stage:type_name -> flow.v1.MoveStage
+	220, // 188: flow.v1.ClassMove.round:type_name -> flow.v1.MovedActor
+	203, // 189: flow.v1.ClassMove.barrier:type_name -> flow.v1.Deliveries
+	146, // 190: flow.v1.ClassMove.sent_to:type_name -> flow.v1.ClassMove.SentToEntry
+	147, // 191: flow.v1.ClassMove.received_from:type_name -> flow.v1.ClassMove.ReceivedFromEntry
+	137, // 192: flow.v1.ClassMove.large:type_name -> flow.v1.LargeActor
+	148, // 193: flow.v1.ClassMove.released_to:type_name -> flow.v1.ClassMove.ReleasedToEntry
+	149, // 194: flow.v1.ClassMove.released_from:type_name -> flow.v1.ClassMove.ReleasedFromEntry
+	220, // 195: flow.v1.LargeActor.actor:type_name -> flow.v1.MovedActor
+	150, // 196: flow.v1.ShardMove.released_to:type_name -> flow.v1.ShardMove.ReleasedToEntry
+	151, // 197: flow.v1.ShardMove.released_from:type_name -> flow.v1.ShardMove.ReleasedFromEntry
+	22,  // 198: flow.v1.WorkflowSummary.MapsEntry.value:type_name -> flow.v1.MapCounts
+	199, // [199:199] is the sub-list for method output_type
+	199, // [199:199] is the sub-list for method input_type
+	199, // [199:199] is the sub-list for extension type_name
+	199, // [199:199] is the sub-list for extension extendee
+	0,   // [0:199] is the sub-list for field type_name
 }
 
 func init() { file_messages_peer_proto_init() }
@@ -12581,6 +13047,8 @@ func file_messages_peer_proto_init() {
 		(*QueryRequest_Read)(nil),
 		(*QueryRequest_Map)(nil),
 		(*QueryRequest_Notifications)(nil),
+		(*QueryRequest_ActorVersion)(nil),
+		(*QueryRequest_Changes)(nil),
 		(*QueryRequest_Metrics)(nil),
 		(*QueryRequest_Busiest)(nil),
 		(*QueryRequest_Activity)(nil),
@@ -12600,21 +13068,21 @@ func file_messages_peer_proto_init() {
 	file_messages_peer_proto_msgTypes[12].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[35].OneofWrappers = []any{}
 	file_messages_peer_proto_msgTypes[63].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[98].OneofWrappers = []any{}
-	file_messages_peer_proto_msgTypes[116].OneofWrappers = []any{
+	file_messages_peer_proto_msgTypes[103].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[121].OneofWrappers = []any{
 		(*WorkerCredentialRequest_Secret)(nil),
 		(*WorkerCredentialRequest_Address)(nil),
 		(*WorkerCredentialRequest_Sealed)(nil),
 		(*WorkerCredentialRequest_SecretId)(nil),
 	}
-	file_messages_peer_proto_msgTypes[128].OneofWrappers = []any{}
+	file_messages_peer_proto_msgTypes[133].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_peer_proto_rawDesc), len(file_messages_peer_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   143,
+			NumMessages:   149,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

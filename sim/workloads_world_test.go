@@ -24,7 +24,7 @@ func TestFocusedRunsHaveNoViolations(t *testing.T) {
 			o := focusedRun(t, w.name, 0)
 			if testing.Short() {
 				if o.For = Settle + 5*time.Second; o.Flow.Deployments {
-					o.Flow.Stateful, o.Flow.Readers = 0, 0 // they take most of the time
+					o.Flow.Stateful, o.Flow.Readers, o.Flow.Subscribers = 0, 0, 0 // they take most of the time
 				}
 			}
 			r := simulate(t, guest(t), o)

@@ -100,6 +100,7 @@ func (s *Service) Read(ctx context.Context, call *messages.Call) (messages.ReadF
 			return messages.ReadFallback_FALLBACK_NONE, full.WithHint("retry later, or add workers")
 		case outcome.Status == messages.ReadOutcome_COMPLETED:
 			call.Node, call.Commit, call.Started, call.Result, call.Error = slot.Node, p.Start.Commit, outcome.Started, outcome.Result, outcome.Failure
+			call.Shareable = outcome.Shareable
 			return outcome.Fallback, nil
 		}
 		if reason := tried.add(nameOf(slot), outcome.Status); reason != messages.ReadFallback_FALLBACK_NONE {
@@ -133,7 +134,7 @@ func startOf(call *messages.Call, p plan, slot *messages.ReadSlot, atHome bool) 
 		Socket: p.Start.Socket, SocketName: p.Start.SocketName, Processor: p.Start.Processor, Function: p.Start.Function, Commit: p.Start.Commit,
 		Timelimit: p.Start.Timelimit, Kind: messages.FunctionKind_FUNCTION_READONLY_METHOD, CommitsMaps: true,
 		Arguments: call.Arguments, Tracking: call.Tracking, Trace: messages.Follows(call.Trace), Tags: call.Tags, RunTags: call.RunTags,
-		ActorId: call.MailboxKey, Subject: messages.SubjectOf(call.Tags), State: p.state.State, StateTag: p.state.Tag, Maps: p.state.Maps,
+		ActorId: call.MailboxKey, Subject: messages.SubjectOf(call.Tags), State: p.state.State, StateTag: p.state.Tag, Maps: p.state.Maps, Visits: p.state.Visits,
 	}
 	if atHome {
 		start.HomeWait = p.Start.HomeWait

@@ -20,6 +20,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	calls.Networks,
 	apps.OrderLoads,
 	apps.Restate,
+	apps.LiveActors,
 	apps.ActorWrites,
 	apps.RememberedIDs,
 	apps.KeyedCalls,

@@ -128,6 +128,7 @@ func parse(args []string, env func(string) (string, bool)) (*options, error) {
 	f.Var((*size)(&c.Snapshot), "snapshot-bytes", "take a snapshot when a Raft group's log has grown by this many `bytes`; the same amount of log is retained after the snapshot (default: 64 MiB)")
 	f.Var((*duration)(&c.Grace), "stop-grace", "at shutdown, wait this `duration` for running calls to complete; unfinished calls run again elsewhere (default 5s, or 25s with --role worker, but no limit for Celery tasks)")
 	f.StringSliceVar(&c.Hosts, "host", nil, "additional host `names` that browsers can use to reach this node's UI and API")
+	f.IntVar(&c.MaxWebSockets, "max-websockets", 0, "maximum number of WebSockets that web pages can have open (default: set from the memory and the file limit)")
 	f.StringSliceVar(&c.Pages, "pages", nil, "`sites` whose web pages can call functions over HTTP, such as https://shop.example (default: only the node's own)")
 	f.IntVar(&c.MetricsSockets, "metrics-sockets", 200, "maximum `number` of sockets that have their own series in /metrics; the rest are summed as (other)")
 	f.BoolVar(&o.ui, "ui", true, "serve the web UI at /ui/")

@@ -24,8 +24,9 @@ def room_token(name: str, room: str) -> str:
         raise PermissionError("You are not a member of this room.")
     return scoped_token(
         Actor(Room, room),
-        methods=["say", "history"],
-        watch=True,
+        methods=["say", "view"],
+        visit=True,
+        presence=True,
         subject=name,
         expire=options.expire,
     )
@@ -33,7 +34,7 @@ def room_token(name: str, room: str) -> str:
 
 def board_token(name: str) -> str:
     board = Actor(Board, "everyone")
-    return scoped_token(board, methods=["top"], watch=True, subject=name, expire=options.expire)
+    return scoped_token(board, methods=["top"], subject=name, expire=options.expire)
 
 
 def join(name: str) -> str:

@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from elasticcode import Actor, StoredMap, actor, readonly, this_call
+from elasticcode import Actor, StoredMap, Visit, actor, on_disconnect, readonly, this_call
 
 
 @dataclass
@@ -10,28 +10,44 @@ class Message:
     number: int
     author: str
     text: str
+    to: str = ""  # the receiver of a whisper
+
+
+@dataclass
+class View:
+    messages: list[Message]
+    seen: int  # the last message before the user's previous visit ended
+    here: list[Visit]
 
 
 @actor(expire="90d")
 class Room:
     count: int = 0
     messages: StoredMap[int, Message]
+    seen: StoredMap[str, int]
 
     def say(self, text: str) -> int:
-        """Stores a message, sends it to the room's watchers, and scores a point for its author."""
+        """Stores a message, and scores a point for its author. "@bob psst" is only for bob."""
         if not text.strip() or len(text) > 2000:
             raise ValueError("a message has 1 to 2000 characters")
         author = this_call().subject or "(system)"  # only calls with a scoped token have a subject
+        to = text.split()[0][1:] if text.startswith("@") else ""
         self.count += 1
-        message = self.messages[self.count] = Message(self.count, author, text)
-        this_call().notify(message)
+        self.messages[self.count] = Message(self.count, author, text, to)
         Actor(Board, "everyone").add.submit(author)
         return self.count
 
     @readonly
-    def history(self, before: int | None = None) -> list[Message]:
-        """Returns the last 50 messages, or the 50 before a number."""
-        return [each for _, each in self.messages.range(stop=before, reverse=True, limit=50)][::-1]
+    def view(self) -> View:
+        """Returns what one user sees of the last 50 messages."""
+        call = this_call()
+        latest = [each for _, each in self.messages.range(reverse=True, limit=50)][::-1]
+        shown = [each for each in latest if not each.to or call.subject in (each.author, each.to)]
+        return View(shown, self.seen.get(call.subject, 0), call.visits())
+
+    @on_disconnect
+    def left(self, subject: str) -> None:
+        self.seen[subject] = self.count
 
 
 @actor

@@ -1,7 +1,7 @@
 from collections.abc import Iterator
 
 import pytest
-from elasticcode import Actor, RemoteError, testing, watch
+from elasticcode import Actor, RemoteError, testing
 
 import backend
 import chat
@@ -15,19 +15,28 @@ def local() -> Iterator[testing.Local]:
         yield here
 
 
-def test_watchers_get_only_accepted_messages() -> None:
-    messages = watch(lobby)
+def test_a_view_gets_only_accepted_messages() -> None:
+    views = lobby.view.live()
+    assert next(views).messages == []
     with pytest.raises(RemoteError):
         lobby.say(" ")
     lobby.say("hello")
-    assert next(messages) == {"number": 1, "author": "ada", "text": "hello"}
+    assert next(views).messages == [chat.Message(1, "ada", "hello")]
 
 
-def test_the_history_has_pages() -> None:
-    for _ in range(52):
+def test_only_two_users_see_a_whisper(local: testing.Local) -> None:
+    lobby.say("@bob psst")
+    for name, count in {"ada": 1, "bob": 1, "eve": 0}.items():
+        with local.as_subject(name):
+            assert len(lobby.view.read().messages) == count
+
+
+def test_the_room_knows_who_is_here_and_what_they_have_seen(local: testing.Local) -> None:
+    with local.visit(lobby, "ada"):
         lobby.say("hello")
-    assert [message.number for message in lobby.history()] == list(range(3, 53))
-    assert [message.number for message in lobby.history(before=3)] == [1, 2]
+        assert [visit["subject"] for visit in lobby.view.read().here] == ["ada"]
+    lobby.say("anyone?")
+    assert (lobby.view.read().seen, lobby.view.read().here) == (1, [])
 
 
 def test_the_leaderboard_covers_all_rooms(local: testing.Local) -> None:

@@ -29,6 +29,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/letters"
 	"github.com/elasticcode/flow/internal/api/levelgate"
 	"github.com/elasticcode/flow/internal/api/listen"
+	"github.com/elasticcode/flow/internal/api/live"
 	"github.com/elasticcode/flow/internal/api/metrics"
 	"github.com/elasticcode/flow/internal/api/objects"
 	"github.com/elasticcode/flow/internal/api/operations"
@@ -63,6 +64,11 @@ type Config struct {
 
 	// Connections is how many may be open at one time; 0: maxConnections, which is the most.
 	Connections int
+
+	// WebSockets limits the open WebSockets of pages, which do not count as connections. If it is 0, the limit is 1,024.
+	WebSockets int
+	// SendPresence sends presence to the API of another server. If it is nil, there are no other servers.
+	SendPresence func(messages.NodeID, *messages.Presence)
 
 	// Ready says whether the node serves, with a report for /readyz. nil: always.
 	Ready func() (ready bool, report any)
@@ -152,6 +158,8 @@ type API struct {
 	blobs       blobAuthorizer
 	objects     manifestReviewer
 	direct      *direct
+	hub         liveHub
+	endUsers    interface{ Close() }
 	connections int // Config.Connections
 }
 
@@ -169,6 +177,11 @@ type (
 	levelChecker interface {
 		CheckMinLevel(context.Context) error
 	}
+	liveHub interface {
+		Server() string
+		ReceivePresence(*messages.Presence)
+		Close()
+	}
 	manifestReviewer interface {
 		ReviewManifest(context.Context, objects.Review) error
 	}
@@ -181,6 +194,12 @@ func (a *API) ReviewManifest(ctx context.Context, review objects.Review) error {
 	}
 	return a.objects.ReviewManifest(ctx, review)
 }
+
+// VisitServer returns the name that this server has in its visits.
+func (a *API) VisitServer() string { return a.hub.Server() }
+
+// ReceivePresence handles what another server has passed to Config.SendPresence.
+func (a *API) ReceivePresence(m *messages.Presence) { a.hub.ReceivePresence(m) }
 
 // New makes the API of a node.
 func New(config Config, cluster Cluster, replica Model, source Source, network Network) *API {
@@ -258,9 +277,11 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewMetricsHandler(stored, polled...))
 	paths.service(messagesconnect.NewComposeHandler(compose.New(objects.Composing{Service: model}), options...))
 	mailboxes, actors := keyed.New(cluster, reader, calls.Blobs)
+	hub := live.New(live.Config{Node: config.Node, Cluster: cluster, Reads: reader, Runner: tasks, Send: config.SendPresence})
+	actors.Hub = hub
 	paths.service(messagesconnect.NewMailboxesHandler(mailboxes, options...))
 	paths.service(messagesconnect.NewLimitsHandler(keyed.NewLimits(cluster, reader), options...))
-	paths.service(messagesconnect.NewActorsHandler(actorsHandler{actors, tasks}, options...))
+	paths.service(messagesconnect.NewActorsHandler(actorsHandler{actors, tasks, hub}, options...))
 	durable := journals.New(calls, cluster, reader, waiting, guard)
 	paths.service(messagesconnect.NewJournalsHandler(durable, options...))
 	paths.service(messagesconnect.NewRecordingsHandler(durable.Recordings(guard), options...))
@@ -295,7 +316,14 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	})
 	submit := levelgate.Checked(levels, messagesconnect.TasksSubmitProcedure, tasks.Submit)
 	endUsers := scoped.New(guard, scoped.Backend{Submit: submit, Result: calls.Result, GetCall: calls.GetCall, Items: durable.Items, Watch: repeating(actors.Watch),
-		TryRead: tasks.TryRead, TypedRequest: functions.TypedRequest}, config.Logger)
+		TryRead: tasks.TryRead, TypedRequest: functions.TypedRequest, Hub: hub, Metrics: stored.Query, MaxWebSockets: config.WebSockets,
+		CheckLive: func(ctx context.Context) error {
+			return levels.Check(ctx, messagesconnect.ActorsLiveProcedure, new(messages.LiveRequest))
+		},
+		Probe: func(ctx context.Context) error {
+			_, err := cluster.ReadIndex(ctx, messages.Meta)
+			return err
+		}}, config.Logger)
 	routed = scoped.Route(levels.FromMinLevel(admission.LimitMemory(memory, endUsers)), routed, functions.Covers)
 	inProcess := &direct{guard: guard, errors: errors, overload: admission.RefuseOverload(running), memory: memory, logger: config.Logger,
 		methods: map[string]connect.UnaryFunc{
@@ -304,7 +332,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 			messagesconnect.TasksResultProcedure: unary(levelgate.Checked(levels, messagesconnect.TasksResultProcedure, calls.Result)),
 			messagesconnect.ActorsReadProcedure:  unary(levelgate.Checked(levels, messagesconnect.ActorsReadProcedure, tasks.Read)),
 		}}
-	return &API{objects: model, direct: inProcess,
+	return &API{objects: model, direct: inProcess, hub: hub, endUsers: endUsers,
 		Handler:     mount(config.Mounted, onLargeStack(drained(reportProtocol(routed)))),
 		guard:       guard,
 		levels:      levels,
@@ -329,6 +357,11 @@ type tasksHandler struct {
 type actorsHandler struct {
 	*keyed.Actors
 	tasks *tasks.Service
+	hub   *live.Hub
+}
+
+func (h actorsHandler) Live(ctx context.Context, request *connect.Request[messages.LiveRequest]) (*connect.Response[messages.LiveResponse], error) {
+	return h.hub.Live(ctx, request)
 }
 
 func (h actorsHandler) Read(ctx context.Context, request *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error) {

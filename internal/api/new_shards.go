@@ -63,7 +63,7 @@ func isFrequent(procedure string) bool {
 	switch procedure {
 	case messagesconnect.TasksRunProcedure, messagesconnect.TasksSubmitProcedure, messagesconnect.TasksSubmitBatchProcedure,
 		messagesconnect.TasksSendProcedure, messagesconnect.TasksPublishProcedure, messagesconnect.TasksWaitProcedure,
-		messagesconnect.TasksResultProcedure, messagesconnect.TasksResultsProcedure, messagesconnect.ActorsReadProcedure:
+		messagesconnect.TasksResultProcedure, messagesconnect.TasksResultsProcedure, messagesconnect.ActorsReadProcedure, messagesconnect.ActorsLiveProcedure:
 		return true
 	}
 	return false

@@ -51,6 +51,10 @@ func (a *API) Serve(ctx context.Context, listener net.Listener, logger *slog.Log
 	if a.direct != nil {
 		defer a.direct.open(requests)()
 	}
+	if a.hub != nil {
+		defer a.hub.Close()
+		defer a.endUsers.Close() // after the listener, so that pages reconnect to another node
+	}
 	defer stop(nil)
 	server.Protocols.SetHTTP1(true)
 	server.Protocols.SetUnencryptedHTTP2(true)

@@ -40,13 +40,13 @@ var (
 		cluster.KindProbeBack, cluster.KindLinks, cluster.KindOpenRead}
 	// 4 to 11 are the router's: call, await, servers, placements, hosted, await some, digest and poll.
 	// The last two belong to the rollback guard.
-	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, cluster.KindRead, cluster.KindReadBacklogs, controller.KindProbeDisk, repair.KindHealth, duplicate.Kind, replica.KindApplied, replica.KindLogReport, kindHoldBlobs, controller.KindBackupStatus, secrets.KindKeys, kindConfirm, kindClosing, kindPrograms, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
+	deniedKinds = []peer.Kind{4, 5, 6, 7, 8, 9, 10, 11, cluster.KindRead, cluster.KindReadBacklogs, controller.KindProbeDisk, repair.KindHealth, duplicate.Kind, replica.KindApplied, replica.KindLogReport, kindHoldBlobs, controller.KindBackupStatus, secrets.KindKeys, kindConfirm, kindClosing, kindPrograms, kindPresence, controller.KindVisitServer, rotation.Kind, cluster.FirstFreeKind + 1, cluster.FirstFreeKind + 2}
 
 	allowedCommands = strings.Fields("Grant Revoke Complete CompleteBatch AppendItems Report")
 	deniedCommands  = strings.Fields(`
 		StoreCommit DropRepository RecordLogin PutBlobs SealBlobs SetUpload LeaseBlobs RecordBackup
 		AnswerSocket Ask Undelivered CopyAnswer ProbeAnswers AnswerReceived BackfillShard LendSlots CopySources
-		ConfigureClass MoveActors WantActor FinishMove SetLowSpace FindCycle JournalPiece SetHeir
+		ChangeVisits ConfigureClass MoveActors WantActor FinishMove SetLowSpace FindCycle JournalPiece SetHeir
 		ConfigureLimits ChangePlaces GrantPlaces OverrideLimit PruneLimits ConfigureIndexes PruneIndexes ImportActors RewriteActors ExpectSocket AbandonSockets
 		BeginRepair EndRepair SetForming ForceFeatureLevel
 		EraseCalls EraseActor EraseRemains BeginErasure FinishErasure RequestPurge RecordPurge RecordErasureBackup
@@ -62,7 +62,7 @@ var (
 	allowedQueries = strings.Fields("chunks journal map pins")
 	deniedQueries  = strings.Fields(`call canary code list stats gates schedules named_schedules dead explain logs redrive find sinks sources pressure waiting standings workflow
 		calls key resolve limits mailboxes actors items metrics busiest activity backlogs demand blobs call_blobs lease recording workflow_pins notifications erasable release repair actor_data read
-		former_owner answers move applied_from`)
+		former_owner answers move applied_from actor_version changes`)
 )
 
 const tokenText = "a-token-for-the-gpu-pool-of-this-test"

@@ -14,6 +14,7 @@ import (
 // newAPI makes the public API over this node.
 func (n *Node) newAPI() *api.API {
 	return api.New(api.Config{Node: n.self.Node, Name: n.self.Name, Version: messages.Version, Logger: n.log, Connections: n.boundary.Conns, Ready: n.ready, AtMinLevel: n.model.AtMinLevel, Metrics: n.metrics.Registry, SocketTotals: n.socketTotals, SocketProblems: n.replicas.SocketProblems, Demand: n.demand.Report, Reader: apiReads{n},
+		WebSockets: n.maxWebSockets(), SendPresence: n.sendPresence,
 		Backup: n.snapshots.Backup, Snapshots: n.snapshots.Hold, Mounted: n.mounted(), CheckBlobStore: n.checkBlobStore, CheckBackup: n.continuous.Check, QueryLeader: n.router.QueryLeader, QuorumProblem: n.router.QuorumProblem, Blobs: apiBlobs{n}, Uploads: n.uploads(), Hosts: append([]string{n.config.Bind, n.config.Advertise}, n.config.Hosts...), Pages: n.config.Pages, UI: n.config.UI, SQL: n.boundary.SQL, Expressions: n.boundary.Expressions, Traced: n.config.Traced(), Access: n.access()},
 		n.apiCluster(), n.model, n.code.Source, networkInfo{n.status, n})
 }

@@ -87,6 +87,7 @@ func (n *Node) serverLoops(monitor *controller.HealthMonitor) []loop {
 		n.health.Verifier,
 		n.formation,
 		&upgrade.Raiser{Self: n.info, Model: n.model, Router: n.router, Members: n.gossip.Members, Probe: n.peers.Probe, Fail: n.fail, Log: n.log},
+		n.fromMinLevel(&controller.VisitExpirer{Replicas: n.replicas, Peers: n.peers, Router: n.router, Log: n.log}),
 	}
 }
 

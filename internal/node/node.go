@@ -404,6 +404,7 @@ func (n *Node) openWork(c *shutdown.Closers) (err error) {
 		return err
 	}
 	n.openReads(c)
+	n.serveVisits()
 	c.Add("agent", func(ctx context.Context) error {
 		n.stopAgent(ctx)
 		return nil

@@ -20,6 +20,9 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 	if rep == nil || rep.Partition == nil {
 		return nil, messages.Errorf(messages.NotLeader, "query partition", fmt.Sprint(q.GetGroup()), "this node does not store the requested data; try again, or use another node")
 	}
+	if changes := q.GetChanges(); changes != nil {
+		return &messages.QueryResponse{Changes: rep.Changes.Await(ctx, changes, rep.Applied())}, nil
+	}
 	replica.AwaitItems(ctx, rep, q)
 	now := n.boundary.Now()
 	if q.GetActivity() != nil {

@@ -158,6 +158,7 @@ func (o *partitionObserver) attach(rep *replica.Replica) (err error) {
 
 func (o *partitionObserver) Applied(index uint64, results []messages.Result) {
 	o.rep.Partition.Applied(index, results)
+	o.rep.Changes.Applied(index, results)
 	o.rep.Sinks.Applied(results)
 	o.rep.KickIfPosted(results)
 }

@@ -107,7 +107,7 @@ func forbidden(r map[string][]string, p pkg, imports []string) (wrong []string) 
 // subjects are the packages of a partition that hold its commands, their rules and their checks. They stand on
 // stores, each of which knows how one thing is kept, and none of the commands.
 var subjects = []string{"requests", "apply", "values", "retention", "plugs", "calls", "gates", "queues", "schedules", "slots", "letters", "durable", "workflows", "sinks", "sources", "storedcode", "limits", "erasure",
-	"actordata", "actorimport", "actorindex", "batches", "canaries", "idempotency", "moves", "overload", "ratelimits", "reruns", "invariants"}
+	"actordata", "actorimport", "actorindex", "batches", "canaries", "idempotency", "moves", "overload", "ratelimits", "reruns", "visits", "invariants"}
 
 func TestStoresOfAPartitionKnowNoCommands(t *testing.T) {
 	for _, p := range list(t, "./internal/state/partition/...") {

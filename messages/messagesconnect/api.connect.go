@@ -276,6 +276,8 @@ const (
 	ActorsGetProcedure = "/flow.v1.Actors/Get"
 	// ActorsReadProcedure is the fully-qualified name of the Actors's Read RPC.
 	ActorsReadProcedure = "/flow.v1.Actors/Read"
+	// ActorsLiveProcedure is the fully-qualified name of the Actors's Live RPC.
+	ActorsLiveProcedure = "/flow.v1.Actors/Live"
 	// ActorsReadMapProcedure is the fully-qualified name of the Actors's ReadMap RPC.
 	ActorsReadMapProcedure = "/flow.v1.Actors/ReadMap"
 	// ActorsWatchProcedure is the fully-qualified name of the Actors's Watch RPC.
@@ -3539,6 +3541,10 @@ type ActorsClient interface {
 	// ordinary call, and has the response of `Tasks/Run`. Fails with INVALID if the method is not
 	// read-only, or if the request has a key, delay, priority, tag or policy.
 	Read(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
+	// Waits until the result of a read-only method differs from the one that a cursor names. The
+	// method runs again when its actor changes, and concurrent requests share these runs. Fails with
+	// NOT_FOUND if the actor is erased during the request.
+	Live(context.Context, *connect.Request[messages.LiveRequest]) (*connect.Response[messages.LiveResponse], error)
 	// Returns a page of the entries of an actor's stored map, in the order of their keys.
 	ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error)
 	// Waits for an actor's notifications. Fails with GONE if those after the offset were dropped or
@@ -3595,6 +3601,12 @@ func NewActorsClient(httpClient connect.HTTPClient, baseURL string, opts ...conn
 			connect.WithSchema(actorsMethods.ByName("Read")),
 			connect.WithClientOptions(opts...),
 		),
+		live: connect.NewClient[messages.LiveRequest, messages.LiveResponse](
+			httpClient,
+			baseURL+ActorsLiveProcedure,
+			connect.WithSchema(actorsMethods.ByName("Live")),
+			connect.WithClientOptions(opts...),
+		),
 		readMap: connect.NewClient[messages.ReadMapRequest, messages.MapPage](
 			httpClient,
 			baseURL+ActorsReadMapProcedure,
@@ -3635,6 +3647,7 @@ type actorsClient struct {
 	pruneIndexes *connect.Client[messages.PruneIndexesRequest, messages.PruneIndexesResponse]
 	get          *connect.Client[messages.GetActorRequest, messages.ActorInfo]
 	read         *connect.Client[messages.RunRequest, messages.CallInfo]
+	live         *connect.Client[messages.LiveRequest, messages.LiveResponse]
 	readMap      *connect.Client[messages.ReadMapRequest, messages.MapPage]
 	watch        *connect.Client[messages.WatchActorRequest, messages.WatchActorResponse]
 	set          *connect.Client[messages.SetActorRequest, messages.ActorInfo]
@@ -3665,6 +3678,11 @@ func (c *actorsClient) Get(ctx context.Context, req *connect.Request[messages.Ge
 // Read calls flow.v1.Actors.Read.
 func (c *actorsClient) Read(ctx context.Context, req *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error) {
 	return c.read.CallUnary(ctx, req)
+}
+
+// Live calls flow.v1.Actors.Live.
+func (c *actorsClient) Live(ctx context.Context, req *connect.Request[messages.LiveRequest]) (*connect.Response[messages.LiveResponse], error) {
+	return c.live.CallUnary(ctx, req)
 }
 
 // ReadMap calls flow.v1.Actors.ReadMap.
@@ -3709,6 +3727,10 @@ type ActorsHandler interface {
 	// ordinary call, and has the response of `Tasks/Run`. Fails with INVALID if the method is not
 	// read-only, or if the request has a key, delay, priority, tag or policy.
 	Read(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error)
+	// Waits until the result of a read-only method differs from the one that a cursor names. The
+	// method runs again when its actor changes, and concurrent requests share these runs. Fails with
+	// NOT_FOUND if the actor is erased during the request.
+	Live(context.Context, *connect.Request[messages.LiveRequest]) (*connect.Response[messages.LiveResponse], error)
 	// Returns a page of the entries of an actor's stored map, in the order of their keys.
 	ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error)
 	// Waits for an actor's notifications. Fails with GONE if those after the offset were dropped or
@@ -3761,6 +3783,12 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 		connect.WithSchema(actorsMethods.ByName("Read")),
 		connect.WithHandlerOptions(opts...),
 	)
+	actorsLiveHandler := connect.NewUnaryHandler(
+		ActorsLiveProcedure,
+		svc.Live,
+		connect.WithSchema(actorsMethods.ByName("Live")),
+		connect.WithHandlerOptions(opts...),
+	)
 	actorsReadMapHandler := connect.NewUnaryHandler(
 		ActorsReadMapProcedure,
 		svc.ReadMap,
@@ -3803,6 +3831,8 @@ func NewActorsHandler(svc ActorsHandler, opts ...connect.HandlerOption) (string,
 			actorsGetHandler.ServeHTTP(w, r)
 		case ActorsReadProcedure:
 			actorsReadHandler.ServeHTTP(w, r)
+		case ActorsLiveProcedure:
+			actorsLiveHandler.ServeHTTP(w, r)
 		case ActorsReadMapProcedure:
 			actorsReadMapHandler.ServeHTTP(w, r)
 		case ActorsWatchProcedure:
@@ -3840,6 +3870,10 @@ func (UnimplementedActorsHandler) Get(context.Context, *connect.Request[messages
 
 func (UnimplementedActorsHandler) Read(context.Context, *connect.Request[messages.RunRequest]) (*connect.Response[messages.CallInfo], error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.Read is not implemented"))
+}
+
+func (UnimplementedActorsHandler) Live(context.Context, *connect.Request[messages.LiveRequest]) (*connect.Response[messages.LiveResponse], error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("flow.v1.Actors.Live is not implemented"))
 }
 
 func (UnimplementedActorsHandler) ReadMap(context.Context, *connect.Request[messages.ReadMapRequest]) (*connect.Response[messages.MapPage], error) {

@@ -26,6 +26,9 @@ func Declared(f *messages.Function) (*messages.Socket, []string, error) {
 	if _, err := Indexes(f.GetName(), f.GetKind(), f.GetSettings()); err != nil {
 		return nil, nil, err
 	}
+	if err := checkHook(f); err != nil {
+		return nil, nil, err
+	}
 	if _, err := Limits([]*messages.Function{f}); err != nil {
 		return nil, nil, err
 	}
@@ -91,7 +94,7 @@ func namesInCode() []string {
 }
 
 func isKept(s *messages.Setting) bool {
-	return IsOfIndex(s) || s.GetName() == limits || s.GetName() == messages.BatchSetting || IsOfTopic(s)
+	return IsOfIndex(s) || s.GetName() == limits || s.GetName() == on || s.GetName() == messages.BatchSetting || IsOfTopic(s)
 }
 
 // Kept returns the settings that stay with a function, because they do not belong to its socket.
@@ -105,7 +108,7 @@ func Kept(settings []*messages.Setting) (kept []*messages.Setting) {
 }
 
 // Resolve moves the settings of a manifest's functions, which workers report as text, into the
-// sockets that call those functions. The declarations of indexes, limits and topics stay with the functions.
+// sockets that call those functions. The declarations of indexes, limits, topics and hooks stay with the functions.
 func Resolve(m *messages.Manifest) error {
 	declared := map[string]*messages.Socket{}
 	for _, f := range m.Functions {

@@ -49,7 +49,7 @@ func checkStateful(all []*replayed, plan audit.Plan, h History) (broken []Violat
 	for _, detail := range final.leftovers(plan) {
 		broken = append(broken, Violation{promiseLeftovers, at, detail})
 	}
-	return slices.Concat(broken, checkItemsRead(h, final), checkWatchers(h), checkImports(h), checkLookups(h), checkSurveys(h), checkMovesEnded(final, at), canaries), caused
+	return slices.Concat(broken, checkItemsRead(h, final), checkWatchers(h), checkViews(h), checkImports(h), checkLookups(h), checkSurveys(h), checkMovesEnded(final, at), canaries), caused
 }
 
 func configuresSink(e audit.Event) bool {

@@ -51,6 +51,7 @@ func (l load) stateful(ctx context.Context) {
 	c := l.connect()
 	defer c.Close()
 	defer l.startWatchers(ctx, c)()
+	defer l.startSubscribers(ctx)()
 	var clients sync.WaitGroup
 	for i := range l.flow.Stateful {
 		clients.Go(func() { l.scenarios(ctx, i) })

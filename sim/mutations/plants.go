@@ -259,6 +259,11 @@ func mutations() []mutation {
 		{bug: plant.ExportOfHomeAlone, corpus: "long/moves.json"},
 		{bug: plant.HashGrantsAccess, pkg: "internal/api", test: "TestHashGrantsNoAccess", story: true},
 
+		{bug: plant.VersionAfterRead, pkg: "internal/api", test: "TestAChangeDuringARunIsNotLost", story: true},
+		{bug: plant.PrivateShared, pkg: "internal/api", test: "TestAViewThatAsksForItsCallerIsPrivate", story: true},
+		{bug: plant.LateConnect, pkg: "internal/state/scenario", test: "TestScenarios", story: true},
+		{bug: plant.MovedVisitStays, pkg: "internal/state/scenario", test: "TestScenarios", story: true},
+
 		{bug: plant.FounderBootstraps, pkg: "internal/node", test: "TestAFounderBootstrapsNoGroupTwice", story: true},
 		{bug: plant.ManualRepairsOverlap, pkg: "internal/state/model/servers", test: "TestARunningServersManualRepairWaitsForOthers", story: true},
 		{bug: plant.MinorityDiverges, pkg: "cluster", test: "TestOnlyAQuorumOfThePlacementDeclaresDivergence", story: true},

@@ -104,7 +104,7 @@ func (c *child) serve(q request, v Vice) (followed, lives bool) {
 		end.Result = []byte("{no JSON")
 	}
 	followed = q.followed && c.begins(q.seq+1)
-	answer := slices.Concat(tagsFrame(q.seq, end.SetTags), costFrame(q.seq, end.Cost), changesFrame(q.seq, end.Changes), doneFrame(q.seq, followed, end.Outcome, end.Result, end.Failure, began.UnixNano(), time.Now().UnixNano()))
+	answer := slices.Concat(tagsFrame(q.seq, end.SetTags), costFrame(q.seq, end.Cost), shareableFrame(q.seq, end.Shareable), changesFrame(q.seq, end.Changes), doneFrame(q.seq, followed, end.Outcome, end.Result, end.Failure, began.UnixNano(), time.Now().UnixNano()))
 	c.note(fmt.Sprintf("done %s %d %s", q.call, q.attempt, end.Outcome))
 	return followed, c.answer(answer, v)
 }

@@ -57,6 +57,8 @@ type Flow struct {
 
 	Readers int `json:"readers,omitempty" yaml:"readers"` // the number of clients that read the actors of package standin without the log
 
+	Subscribers int `json:"subscribers,omitempty" yaml:"subscribers"` // the number of clients with live reads of those actors
+
 	Outages bool `json:"outages,omitempty" yaml:"outages"` // the stateful clients' calls snooze, stall and have deadlines
 
 	Matches bool `json:"matches,omitempty" yaml:"matches"` // all calls of the stateful clients wait for answers with a match
@@ -198,6 +200,9 @@ func (f *Flow) Validate() error {
 	}
 	if f.Importers < 0 || f.Importers > f.Stateful {
 		return fmt.Errorf("invalid importers %d: must be from 0 to the number of stateful clients", f.Importers)
+	}
+	if f.Subscribers < 0 || f.Subscribers > maxStateful || f.Subscribers > 0 && f.Stateful == 0 {
+		return fmt.Errorf("invalid subscribers %d: must be from 0 to %d, and needs stateful", f.Subscribers, maxStateful)
 	}
 	if f.Readers < 0 || f.Readers > maxStateful || f.Readers > 0 && f.Stateful == 0 {
 		return fmt.Errorf("invalid readers %d: must be from 0 to %d, and needs stateful", f.Readers, maxStateful)

@@ -25,6 +25,8 @@ const (
 	frameTags     = 24
 	frameCost     = 27
 
+	frameShareable = 28
+
 	missed messages.Outcome = 101
 )
 
@@ -215,6 +217,14 @@ func costFrame(seq uint64, cost *int64) []byte {
 	return frame(frameCost, binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, seq), uint64(*cost)))
 }
 
+// shareableFrame says that a live read has not asked for its caller. It returns nil otherwise.
+func shareableFrame(seq uint64, shareable bool) []byte {
+	if !shareable {
+		return nil
+	}
+	return frame(frameShareable, binary.BigEndian.AppendUint64(nil, seq))
+}
+
 func argumentList(a *messages.Arguments) (list []json.RawMessage) {
 	if a == nil {
 		return nil
@@ -288,7 +298,15 @@ func (c *child) runStateful(q request) *messages.Complete {
 		cost := rand.Int64N(2 * standin.Estimate)
 		a.End.Cost = &cost
 	}
+	if q.isLive() {
+		return standin.AsLive(s, a.End)
+	}
 	return standin.WithTags(s, a.End)
+}
+
+func (q request) isLive() bool {
+	var c struct{ Live bool }
+	return json.Unmarshal(q.context, &c) == nil && c.Live
 }
 
 // awaitAppended waits for an appended frame, and retains the calls that arrive before it.

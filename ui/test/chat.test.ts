@@ -1,4 +1,4 @@
-// Inspects the actors of examples/chat in the console. scoped.test.ts runs the example's own page.
+// Inspects the actors of examples/chat in the console. live.test.ts runs the example's own page.
 
 import { cpSync } from "node:fs";
 import { test } from "node:test";

@@ -1,18 +1,17 @@
-// Runs examples/chat with scoped tokens, through nginx and three nodes without local trust.
+// Runs the chat example and the browser module of release 0.7.0, which use only HTTP.
 
 import assert from "node:assert/strict";
-import { spawn, spawnSync, type ChildProcess } from "node:child_process";
-import { once } from "node:events";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
-import { resolve } from "node:path";
-import { after, describe, test } from "node:test";
+import { execFileSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { describe, test } from "node:test";
 import type { Page } from "playwright-core";
 import { assertAccessible } from "./axe.js";
-import { freePort, Network, until } from "./network.js";
-import { setUp } from "./setup.js";
+import { lacksNginx, refusals, setUpChat } from "./chat-site.js";
+import { until } from "./network.js";
 
-const missing = spawnSync("which", ["nginx"]).status !== 0;
-if (missing) console.log("scoped.test: SKIPPED, nginx is not installed");
+if (lacksNginx) console.log("scoped.test: SKIPPED, nginx is not installed");
+
+const release = "6db5354e";
 
 const reports = `import os, time
 from elasticcode import this_call
@@ -26,67 +25,8 @@ def export(latch):
     return "exported"
 `;
 
-describe("end users", { skip: missing && "nginx is not installed" }, () => {
-  const [beta, gamma] = [new Network(), new Network()];
-  const servers: ChildProcess[] = [];
-  const refusals = /Failed to load resource|CORS policy/; // nginx's own error pages have no CORS headers
-  let [site, proxy] = ["", ""];
-
-  after(async () => {
-    await Promise.all(servers.map((server) => server.kill("SIGKILL") && once(server, "exit"))); // without a master, nginx can miss a SIGTERM
-    await Promise.all([network, beta, gamma].map((node) => node.stop("SIGKILL"))); // in a graceful stop, each would try to hand over
-    await Promise.all([beta.remove(), gamma.remove()]);
-  });
-
-  const { network, visitor } = setUp(async (network) => {
-    const [nodes, folder, untrusting] = [[network, beta, gamma], network.folder, ["--host", "flow.test"]];
-    await network.start();
-    network.token = beta.token = gamma.token = network.cli("token", "add").trim();
-    await network.stop();
-    await network.start(...untrusting);
-    const { invite = "" } = await network.call("Access/Invite", {});
-    await Promise.all([beta.start("--name", "beta", "--join", invite, ...untrusting), gamma.start("--name", "gamma", "--join", invite, ...untrusting)]);
-    network.commit();
-    for (const file of ["chat.py", "backend.py", "pyproject.toml", "web"]) cpSync(`../examples/chat/${file}`, `${folder}/repo/${file}`, { recursive: true });
-    cpSync("../sdk/typescript/elasticcode/browser.mjs", `${folder}/repo/web/browser.mjs`);
-    network.commit({ reports });
-    for (const module of ["chat", "reports"]) network.cli("spawn", "-g", network.repo, "-m", module, "-w", "1");
-    network.cli("add", "user", "-n", "web", "--service");
-    for (const permission of ["RUN_TASK", "READ_SOCKET"]) network.cli("add", "privilege", "-u", "web", "-n", permission, "--on", "chat");
-
-    const port = await freePort();
-    [site, proxy] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
-    const addresses = nodes.map(({ url }) => new URL(url).host);
-    const [, location] = /```nginx\n(.*?)```/s.exec(readFileSync("../docs/guides/scoped-tokens.md", "utf8")) ?? [];
-    writeFileSync(`${folder}/nginx.conf`, `daemon off; master_process off; pid ${folder}/nginx.pid; error_log stderr crit; events {}
-      http {
-        access_log off; ${["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) => `${kind}_temp_path ${folder}/${kind};`).join(" ")}
-        upstream flow { ${addresses.map((address) => `server ${address};`).join(" ")} }
-        server { listen 127.0.0.1:${port + 1}; location / { return 404; } ${location} }
-      }`);
-    const env = { ...process.env, PYTHONPATH: resolve("../sdk/python"), FLOW_API: addresses.join(), FLOW_TOKEN: network.cli("token", "add", "-u", "web").trim() };
-    servers.push(
-      spawn("nginx", ["-e", "stderr", "-c", `${folder}/nginx.conf`], { stdio: ["ignore", "ignore", "inherit"] }),
-      spawn("python3", ["-B", `${folder}/repo/backend.py`, "--port", `${port}`, "--flow", proxy, "--expire", "1h"], { env, stdio: "ignore" }),
-    );
-    await until("nginx and the backend respond", async () => (await fetch(site)).ok && (await fetch(`${proxy}/flow.v1/scoped`)).status === 401);
-    await until("the network tolerates a node failure", async () => (await network.call("Objects/GetNetwork", {})).lossesTolerated === 1);
-  });
-
-  async function join(name: string, room = "lobby", prepare?: (page: Page) => Promise<unknown>): Promise<Page> {
-    const page = await visitor.visitInNewProfile();
-    await prepare?.(page);
-    await page.goto(`${site}/?room=${room}`);
-    await page.getByLabel("Name").fill(name);
-    await page.getByRole("button", { name: "Join" }).click();
-    return page;
-  }
-
-  async function say(page: Page, text: string): Promise<void> {
-    await page.getByRole("textbox", { name: "Message" }).fill(text);
-    await page.getByRole("button", { name: "Send" }).click();
-    await page.getByRole("log").getByText(text).waitFor();
-  }
+describe("end users", { skip: lacksNginx && "nginx is not installed" }, () => {
+  const { network, beta, gamma, visitor, urls, join, say } = setUpChat((path) => execFileSync("git", ["show", `${release}:${path}`], { encoding: "utf8" }), reports);
 
   test("a page follows one call's progress", async () => {
     const latch = `${network.folder}/latch`;
@@ -94,12 +34,12 @@ describe("end users", { skip: missing && "nginx is not installed" }, () => {
     const token = network.cli("token", "add", "--call", id).trim();
     writeFileSync(`${network.folder}/repo/web/export.html`, `<link rel="icon" href="data:,"><ol></ol><p></p><script type="module">
       import { open } from "./browser.mjs";
-      new EventSource("${proxy}/flow.v1/scoped?token=${token}").addEventListener("result", ({ data }) => document.querySelector("p").append("EventSource ", data));
-      for await (const { type, value } of open("${proxy}", () => "${token}").events())
+      new EventSource("${urls.proxy}/flow.v1/scoped?token=${token}").addEventListener("result", ({ data }) => document.querySelector("p").append("EventSource ", data));
+      for await (const { type, value } of open("${urls.proxy}", () => "${token}").events())
         document.querySelector("ol").appendChild(document.createElement("li")).append(type, " ", JSON.stringify(value));
       </script>`);
     const page = await visitor.visitInNewProfile();
-    await page.goto(`${site}/export.html`);
+    await page.goto(`${urls.site}/export.html`);
     await page.getByText("halfway").waitFor();
     writeFileSync(latch, "");
     for (const text of ['result "exported"', 'EventSource "exported"']) await page.getByText(text).waitFor();
@@ -108,7 +48,7 @@ describe("end users", { skip: missing && "nginx is not installed" }, () => {
   });
 
   test("a user cannot enter another room, or speak as someone else", async () => {
-    await fetch(`${site}/join?name=Carol`, { method: "POST" });
+    await fetch(`${urls.site}/join?name=Carol`, { method: "POST" });
     const page = await join("Carol", "Carol,Dan");
     await page.getByText("This name is taken.").waitFor();
     await page.getByLabel("Name").fill("Eve");
@@ -117,13 +57,13 @@ describe("end users", { skip: missing && "nginx is not installed" }, () => {
     const codes = await page.evaluate(`(async () => {
       const token = () => fetch("/room-token?room=lobby", { method: "POST" }).then((r) => r.text());
       const post = async (path, body) => {
-        const { status } = await fetch("${proxy}/flow.v1/scoped/" + path, { method: "POST", headers: { Authorization: "Bearer " + await token() }, body: JSON.stringify(body) });
+        const { status } = await fetch("${urls.proxy}/flow.v1/scoped/" + path, { method: "POST", headers: { Authorization: "Bearer " + await token() }, body: JSON.stringify(body) });
         return status;
       };
       return [await post("history?actor_id=Carol,Dan", {}), await post("history", { actor_id: "Carol,Dan" }), await post("say", { text: "hi", subject: "Carol" }), await post("add", ["Eve"])];
     })()`);
     assert.deepEqual(codes, [400, 400, 400, 403]);
-    assert.equal((await fetch(`${proxy}/flow.v1/watch/chat.Room/lobby`)).status, 404);
+    assert.equal((await fetch(`${urls.proxy}/flow.v1/watch/chat.Room/lobby`)).status, 404);
     assert.equal((await fetch(`${network.url}/flow.v1/watch/chat.Room/lobby`)).status, 401);
     await visitor.done(page, refusals);
   });

@@ -164,7 +164,7 @@ func (e *executor) finishOne(c actor.Context, d *contract.Done, awaited time.Dur
 	default:
 		m := &messages.Complete{
 			Outcome: d.Outcome, Result: d.Result, Workflow: d.Tree, Routed: d.Routed, Output: d.Output, Failure: d.Failure, Log: d.Log, Started: d.Started, Ended: d.Ended,
-			Changes: d.Changes, Progress: d.Progress, SetTags: d.SetTags, Snooze: d.Snooze, Cost: d.Cost,
+			Changes: d.Changes, Progress: d.Progress, SetTags: d.SetTags, Snooze: d.Snooze, Cost: d.Cost, Shareable: d.Shareable,
 		}
 		if l.start.Kind.IsBatch() {
 			transfer.SplitBatch(m)

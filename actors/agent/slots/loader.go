@@ -48,7 +48,7 @@ func (r *loader) workOf(l *lease) work {
 		Call: l.call, Attempt: l.number, Function: l.start.Function, Arguments: transfer.NeededArguments(l.start.Arguments, l.start.Turn),
 		Socket: l.start.SocketName, Tracking: messages.CallIDFrom(l.start.Tracking), Trace: r.system.TraceOf(l.start),
 		Kind: l.start.Kind, ActorID: l.start.ActorId, Subject: l.start.Subject, State: l.start.State, StateTag: l.start.StateTag, Checkpoint: l.start.Checkpoint,
-		Turn: l.start.Turn, Blobs: &r.workerBlobs, Inputs: l.inputs, Pinned: l.pinned, Tags: l.start.Tags, RunTags: l.start.RunTags,
+		Turn: l.start.Turn, Blobs: &r.workerBlobs, Inputs: l.inputs, Pinned: l.pinned, Tags: l.start.Tags, RunTags: l.start.RunTags, Visits: l.start.Visits,
 		RunAhead: l.start.RunAhead, After: l.start.After, SlowLoad: l.start.HomeWait > 0, Memory: r.job.Limits.Memory,
 		Tries: l.start.Tries, Crashes: l.start.Crashes, Lost: l.start.Lost, Snoozes: l.start.Snoozes, MaxRetries: l.start.MaxRetries,
 	}, r.job.TimeLimit(l.start), nil}

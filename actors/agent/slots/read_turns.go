@@ -142,7 +142,7 @@ func stateAfter(committed context.Context, deadline time.Time, l *lease) *messag
 func (q *readQueue) refreshed(m *refreshed) {
 	for _, l := range m.readers {
 		if l.read.refreshing, l.read.checked = false, m.write; m.state != nil {
-			l.start.State, l.start.StateTag, l.start.Maps = m.state.State, m.state.Tag, m.state.Maps
+			l.start.State, l.start.StateTag, l.start.Maps, l.start.Visits = m.state.State, m.state.Tag, m.state.Maps, m.state.Visits
 		}
 	}
 	if m.state != nil && m.state.Tag != m.write.tag() { // the write has failed, or another slot has written since

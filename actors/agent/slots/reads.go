@@ -144,7 +144,7 @@ func (s *seat) endRead(c actor.Context, l *lease, outcome *messages.ReadOutcome)
 
 // outcomeOfRead converts a worker's response, with the checks that a partition makes for a call.
 func outcomeOfRead(l *lease, d *contract.Done) *messages.ReadOutcome {
-	o, c := &messages.ReadOutcome{Started: d.Started, Ended: d.Ended}, d.Changes
+	o, c := &messages.ReadOutcome{Started: d.Started, Ended: d.Ended, Shareable: d.Shareable}, d.Changes
 	switch {
 	case l.reads.isOutdated(): // even if the method has caught the error
 		o.Status = messages.ReadOutcome_OUTDATED

@@ -7,23 +7,8 @@ const report = (text) => (element("status").textContent = text);
 async function backend(path, query = {}) {
   const response = await fetch(`${path}?${new URLSearchParams(query)}`, { method: "POST" });
   const text = await response.text();
-  if (!response.ok) throw Object.assign(new Error(text), { status: response.status });
+  if (!response.ok) throw new Error(text);
   return text;
-}
-
-/** Watches an actor, and only then loads its state, so that no change is missed. */
-async function follow(actor, load, show) {
-  const stop = new AbortController();
-  try {
-    const changes = await actor.watch({ signal: stop.signal });
-    await load();
-    for await (const change of changes) show(change);
-  } catch (error) {
-    // An interrupted stream resumes automatically, but one of a deleted actor must start again.
-    stop.abort();
-    report(error.message);
-    if (error.status !== 403) setTimeout(follow, 1000, actor, load, show);
-  }
 }
 
 function line(tag, name, text) {
@@ -34,22 +19,39 @@ function line(tag, name, text) {
   return row;
 }
 
-let lastNumber = 0;
+let [visits, cursors] = [[], {}];
 
-function showMessage({ number, author, text }) {
-  if (number <= lastNumber) return; // the history already had it
-  lastNumber = number;
-  element("messages").appendChild(line("p", author, text)).scrollIntoView({ block: "nearest" });
+function showRoom({ messages, seen, here } = { messages: [], seen: 0, here: [] }) {
+  const rows = messages.map(({ number, author, text, to }) => {
+    const row = line("p", author, text);
+    row.classList.toggle("whisper", Boolean(to));
+    row.classList.toggle("new", seen > 0 && number > seen);
+    return row;
+  });
+  element("messages").replaceChildren(...rows);
+  rows.at(-1)?.scrollIntoView({ block: "nearest" });
+  visits = here;
+  element("here").textContent = [...new Set(here.map(({ subject }) => subject))].sort().join(", ");
+  showCursors(cursors);
 }
 
-function showHistory(messages) {
-  lastNumber = 0;
-  element("messages").replaceChildren();
-  messages.forEach(showMessage);
+/** Presence names only the visit, so the names come from the view. */
+function showCursors(byVisit = {}) {
+  cursors = byVisit;
+  element("cursors").replaceChildren(...visits.filter(({ id }) => cursors[id]).map(({ id, subject }) => {
+    const cursor = document.createElement("span");
+    cursor.textContent = subject;
+    Object.assign(cursor.style, { left: `${100 * cursors[id].x}%`, top: `${100 * cursors[id].y}%` });
+    return cursor;
+  }));
 }
 
-function showTop(top) {
+function showTop(top = []) {
   element("top").replaceChildren(...top.map(([score, author]) => line("li", author, score)));
+}
+
+async function follow(source, show) {
+  for await (const state of source.live()) show(state);
 }
 
 async function enter() {
@@ -66,13 +68,14 @@ async function enter() {
       report(error.type === "ValueError" ? "A message cannot be blank." : error.message);
     });
   };
-  const loadRoom = async () => {
-    showHistory(await room.methods.history());
-    element("form").hidden = false;
-    report(`Joined as ${name}`);
-  };
-  follow(room, loadRoom, showMessage);
-  follow(board, () => board.methods.top().then(showTop), showTop);
+  document.onpointermove = (event) => room.setPresence({ x: event.clientX / innerWidth, y: event.clientY / innerHeight });
+  follow(room.methods.view, ({ value, error, stale }) => {
+    showRoom(value);
+    element("form").hidden = !value;
+    report(error?.message ?? (stale ? "Connecting…" : `Joined as ${name}`));
+  });
+  follow(room.presence, ({ value }) => showCursors(value));
+  follow(board.methods.top, ({ value }) => showTop(value));
 }
 
 element("room").textContent = `#${roomId}`;

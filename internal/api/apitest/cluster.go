@@ -212,6 +212,13 @@ func (w *world) Query(ctx context.Context, q *messages.QueryRequest) (*messages.
 	if w.isDown(ctx) {
 		return nil, ctx.Err()
 	}
+	if changes := q.GetChanges(); changes != nil {
+		w.Mu.Lock()
+		g := w.Groups[messages.GroupID(q.Group)]
+		applied := g.index
+		w.Mu.Unlock()
+		return &messages.QueryResponse{Changes: g.changes.Await(ctx, changes, applied)}, nil
+	}
 	w.raiseBefore(q)
 	w.Mu.Lock()
 	defer w.Mu.Unlock()

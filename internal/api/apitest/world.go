@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/fault/raised"
+	"github.com/elasticcode/flow/internal/node/query/changelog"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/outbox"
@@ -69,10 +70,11 @@ type world struct {
 }
 
 type group struct {
-	state *kv.Map
-	index uint64
-	log   conditions.Log
-	apply func(tx kv.Tx, index uint64, now int64, c messages.Command) (messages.Result, error)
+	state   *kv.Map
+	index   uint64
+	log     conditions.Log
+	changes changelog.Log
+	apply   func(tx kv.Tx, index uint64, now int64, c messages.Command) (messages.Result, error)
 }
 
 const (
@@ -155,6 +157,7 @@ func (w *world) step(to messages.GroupID, m proto.Message) (*messages.Reply, uin
 	}
 	g.state.Commit(tx)
 	g.record(w.now, m, c)
+	g.changes.Applied(g.index, []messages.Result{result})
 	for _, effect := range result.Effects {
 		switch e := effect.(type) {
 		case *messages.Start:

@@ -41,6 +41,7 @@ var fieldsWithoutCases = []struct{ method, paths, reason string }{
 	{"Tasks/Send", "by_shard parked_shards", "They need a lost shard. See TestALostShardDelaysOnlyItsOwnItemsOfALane."},
 	{"Tasks/ExpectSocket", "edition", "It applies to a processor without code, which only a token can select."},
 	{"Access/CreateScopedToken", "actor_id call class history lifetime methods subject watch", "They need authentication. See scoped_test.go in package api."},
+	{"Access/CreateScopedToken", "visit presence metrics.sockets metrics.since metrics.until metrics.step metrics.busiest metrics.steps", "They need authentication. See live_test.go in package api."},
 	{"Access/LoginOIDC", "code verifier", "They need a provider. See TestOIDCLoginRejectsInvalidTokensAndCodes."},
 	{"Objects/Update", "old_password", "It needs authentication. See TestChangingOwnPasswordNeedsTheOldOne."},
 	{"Objects/PrepareUpload", "bases branch commit gitrepo gittag pinned processor", "They need repositories. See uploads_test.go in sim/features."},

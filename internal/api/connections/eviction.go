@@ -116,10 +116,22 @@ type connection struct {
 	all  *connections
 	idle atomic.Int64 // since when; inUse; leaving
 	end  func() error // ends it when it is idle
+
+	isDetached atomic.Bool
 }
 
 func (c *connection) within(ctx context.Context) context.Context {
-	return admission.WithConnection(ctx, c.Conn)
+	return context.WithValue(admission.WithConnection(ctx, c.Conn), connectionKey{}, c)
+}
+
+type connectionKey struct{}
+
+// Detach stops counting the connection of a request, which has become a WebSocket with a limit of its own.
+func Detach(ctx context.Context) {
+	if c, ok := ctx.Value(connectionKey{}).(*connection); ok {
+		c.isDetached.Store(true)
+		c.all.remove(c)
+	}
 }
 
 // await reads the beginning of a request. The connection is idle until there is one, and

@@ -49,6 +49,8 @@ func (h *http1Conn) Read(b []byte) (int, error) {
 // has been applied, and net/http flushes as soon as nobody has anything to write
 // just then: whoever writes at once writes the first answer by itself.
 func (h *http1Conn) Write(b []byte) (int, error) {
-	runtime.Gosched()
+	if !h.isDetached.Load() {
+		runtime.Gosched()
+	}
 	return h.Conn.Write(b)
 }

@@ -23,7 +23,7 @@ const skipsAudit = "/" + messagesconnect.TasksName + "/"
 
 // withRequester records the sender in the request's context, for the audit log.
 func (g *Guard) withRequester(ctx context.Context, procedure string, request connect.AnyRequest) context.Context {
-	if procedure == messagesconnect.ActorsReadProcedure || strings.HasPrefix(procedure, skipsAudit) && !editsCalls(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
+	if procedure == messagesconnect.ActorsReadProcedure || procedure == messagesconnect.ActorsLiveProcedure || strings.HasPrefix(procedure, skipsAudit) && !editsCalls(procedure) && procedure != messagesconnect.TasksEraseProcedure && procedure != messagesconnect.TasksExpectSocketProcedure {
 		return ctx
 	}
 	return context.WithValue(ctx, byKey{}, g.requester(ctx, request.Peer(), request.Header()))

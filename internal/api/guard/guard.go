@@ -108,6 +108,7 @@ type Guard struct {
 	visitors visitors
 	programs outdatedPrograms
 	refusals refusals
+	retained retained
 	used     chan string // names of tokens that are due for renewal
 
 	oidc      *oidc.Client

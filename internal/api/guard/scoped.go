@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
@@ -14,14 +16,11 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/messagesconnect"
 )
 
 // ScopedPath starts the routes that accept scoped tokens.
 const ScopedPath = "/flow.v1/scoped"
-
-// scopedRecheck is how often a running request's token is checked. Watching the policy would miss a
-// rotated secret, and changes to processors and join tokens.
-const scopedRecheck = 500 * time.Millisecond
 
 // HasScopedToken reports whether a request presents a scoped token in its headers.
 func HasScopedToken(header http.Header) bool { return strings.HasPrefix(tokenOf(header), scopedPrefix) }
@@ -31,7 +30,7 @@ func HasScopedTokenInURL(r *http.Request) bool {
 	return strings.HasPrefix(r.URL.Query().Get("token"), scopedPrefix)
 }
 
-// Holder is the sender of one request with a scoped token. Its errors are for the node's log, and must
+// Holder is the sender of a scoped token. Its errors are for the node's log, and must
 // not be shown to the sender.
 type Holder struct {
 	Scope
@@ -45,98 +44,122 @@ type Holder struct {
 // Holder decodes a request's scoped token, and ignores all other credentials. It does not authorize the
 // request.
 func (g *Guard) Holder(r *http.Request) (*Holder, error) {
-	if err := g.AwaitStartup(r.Context()); err != nil {
+	if token := tokenOf(r.Header); token != "" || r.Method != http.MethodGet {
+		return g.HolderOf(r.Context(), token)
+	}
+	h, err := g.HolderOf(r.Context(), r.URL.Query().Get("token"))
+	if h != nil && len(h.Methods) > 0 {
+		return nil, g.refused(r.Context(), ScopedPath, badToken("a scoped token with methods cannot be sent in a URL"))
+	}
+	return h, err
+}
+
+// HolderOf decodes a scoped token. It authorizes nothing.
+func (g *Guard) HolderOf(ctx context.Context, token string) (*Holder, error) {
+	if err := g.AwaitStartup(ctx); err != nil {
 		return nil, err
 	}
-	h := &Holder{Token: tokenOf(r.Header), guard: g}
-	inURL := h.Token == "" && r.Method == http.MethodGet
-	if inURL {
-		h.Token = r.URL.Query().Get("token")
-	}
+	h := &Holder{Token: token, guard: g}
 	if g.config.ScopedKey != nil {
 		h.key = g.config.ScopedKey()
 	}
-	switch c := decodeClaims(h.key, h.Token); {
-	case c == nil:
-		return nil, g.refused(r.Context(), ScopedPath, badToken("the request has no scoped token that was created with the current network secret"))
-	case inURL && len(c.Methods) > 0:
-		return nil, g.refused(r.Context(), ScopedPath, badToken("a scoped token with methods cannot be sent in a URL"))
-	default:
-		h.Scope, h.caller = c.Scope, &caller{token: h.Token, scoped: c}
+	c := decodeClaims(h.key, token)
+	if c == nil {
+		return nil, g.refused(ctx, ScopedPath, badToken("the request has no scoped token that was created with the current network secret"))
 	}
+	h.Scope, h.caller = c.Scope, &caller{token: token, scoped: c}
 	return h, h.checkExpiry() // pages renew their tokens when they expire, so that is not logged as a denial
 }
 
 func (h *Holder) checkExpiry() error {
-	if config := &h.guard.config; config.Now().UnixMicro() >= h.caller.scoped.Ends || !bytes.Equal(h.key, config.ScopedKey()) {
+	return h.checkExpiryAt(h.guard.config.Now(), h.guard.config.ScopedKey())
+}
+
+func (h *Holder) checkExpiryAt(now time.Time, currentKey []byte) error {
+	if now.UnixMicro() >= h.caller.scoped.Ends || !bytes.Equal(h.key, currentKey) {
 		return badToken("the scoped token has expired")
 	}
 	return nil
 }
 
-// Serve calls serve if the holder may call a method, or read the stream if method is empty. The context
-// of serve has the creator's identity, and is cancelled when the holder loses access. Serve then returns
-// the reason.
-func (h *Holder) Serve(ctx context.Context, method string, serve func(context.Context) error) error {
-	g := h.guard
-	ctx = context.WithValue(ctx, callerKey{}, h.caller)
-	changed := g.config.Model.Changed() // before the check, so that no change is missed
-	err := h.Allow(ctx, method)
-	if isRefusal(err) { // the token may come from a node that has a newer model
-		g.catchUp(ctx)
-		err = h.Allow(ctx, method)
-	}
-	if err != nil {
-		return g.refused(ctx, ScopedPath, err)
-	}
-	var checking sync.WaitGroup
-	defer checking.Wait()
-	ctx, cancel := context.WithCancelCause(ctx)
+// Lifetime returns the time until the token expires.
+func (h *Holder) Lifetime() time.Duration {
+	return time.UnixMicro(h.caller.scoped.Ends).Sub(h.guard.config.Now())
+}
+
+// Credential returns a text that is equal for tokens whose creators have the same permissions.
+func (h *Holder) Credential() string {
+	c := h.caller.scoped
+	return fmt.Sprintf("%q %t %t", []string{c.Creator, c.Token, c.TokenID, c.Function, string(c.Node), c.JoinToken}, c.Local, c.External)
+}
+
+// Context returns a context with the identity of the token's creator.
+func (h *Holder) Context(ctx context.Context) context.Context {
+	return context.WithValue(ctx, callerKey{}, h.caller)
+}
+
+// Serve calls serve if the holder has an access. The context of serve has the creator's identity, and is
+// cancelled when the holder loses that access. Serve then returns the reason.
+func (h *Holder) Serve(ctx context.Context, access string, serve func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(h.Context(ctx))
 	defer cancel(nil)
-	checking.Go(func() { cancel(h.awaitRefusal(ctx, method, changed)) })
+	stop, err := h.Retain(ctx, access, cancel)
+	if err != nil {
+		return err
+	}
+	defer stop()
 	if err = serve(ctx); err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	return err
 }
 
-// awaitRefusal returns why a running request is no longer allowed, or nil when ctx is done.
-func (h *Holder) awaitRefusal(ctx context.Context, method string, changed <-chan struct{}) (err error) {
-	g, c := h.guard, h.caller.scoped
-	ticker := time.NewTicker(scopedRecheck)
-	defer ticker.Stop()
-	for err == nil {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
-		// While the model is unchanged, only time can end the access. Worker nodes also depend on leases.
-		if isClosed(changed) || c.Node != "" {
-			changed = g.config.Model.Changed()
-			err = h.Allow(ctx, method)
-		} else if err = h.checkExpiry(); err == nil && c.Token != "" {
-			_, err = g.asCreator(g.now(), c, g.config.Now().UnixMicro())
-		}
+// Retain checks that the holder has an access. Until stop is called, it calls lost with the reason if that ends.
+// lost must not wait for I/O.
+func (h *Holder) Retain(ctx context.Context, access string, lost func(error)) (stop func(), err error) {
+	g, ctx := h.guard, h.Context(ctx)
+	changed := g.config.Model.Changed()             // before the check, so that no change is missed
+	if err = h.Allow(ctx, access); isRefusal(err) { // the token may come from a node that has a newer model
+		g.catchUp(ctx)
+		err = h.Allow(ctx, access)
 	}
-	return err
+	if err != nil {
+		return nil, g.refused(ctx, ScopedPath, err)
+	}
+	return g.retained.add(h, access, changed, lost), nil
 }
 
+// The accesses of a holder are the names of its methods, and these.
+const (
+	StreamAccess  = ""       // to an actor's notifications, or to a call
+	VisitAccess   = ".visit" // no method has a dot in its name
+	MetricsAccess = ".metrics"
+)
+
 // Allow checks the token, its scope, and the creator's current permissions.
-func (h *Holder) Allow(ctx context.Context, method string) error {
+func (h *Holder) Allow(ctx context.Context, access string) error {
 	if err := h.checkExpiry(); err != nil {
 		return err
 	}
+	return h.allowCreator(ctx, access)
+}
+
+// allowCreator is like Allow, but ignores the token's own expiry.
+func (h *Holder) allowCreator(ctx context.Context, access string) error {
 	g := h.guard
 	h.caller.found.Store(nil) // the cache does not notice changes to processors
 	who, err := g.identify(g.now(), h.caller)
-	need := h.streamNeed()
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case method == "" && !h.Watch && h.Call == "", method != "" && h.Methods[method] == "":
+	}
+	if !h.includes(access) {
 		return messages.Errorf(messages.Denied, "call", "", "the request is outside the scope of its token")
-	case method != "":
+	}
+	if access == MetricsAccess {
+		return g.allowMetrics(ctx, who, h.MetricsQuery())
+	}
+	method, need := h.methodFor(access), h.streamNeed()
+	if method != "" {
 		need = h.methodNeed(method)
 	}
 	if err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error { return h.checkTarget(view, method) }); err != nil {
@@ -148,10 +171,40 @@ func (h *Holder) Allow(ctx context.Context, method string) error {
 	return err
 }
 
+// includes reports whether the scope has an access.
+func (s *Scope) includes(access string) bool {
+	switch access {
+	case StreamAccess:
+		return s.Watch || s.Call != ""
+	case VisitAccess:
+		return s.Visit
+	case MetricsAccess:
+		return s.Metrics != nil
+	}
+	return s.Methods[access] != ""
+}
+
+// methodFor returns the method whose permission an access needs, or "" if it needs that of the stream.
+func (s *Scope) methodFor(access string) string {
+	switch {
+	case access != VisitAccess:
+		return access
+	case len(s.Methods) == 0:
+		return ""
+	}
+	return slices.Min(slices.Collect(maps.Keys(s.Methods)))
+}
+
+// allowMetrics checks that an identity may run a query of metrics.
+func (g *Guard) allowMetrics(ctx context.Context, who *identity, q *messages.QueryMetricsRequest) error {
+	rule, _ := access.Of(messagesconnect.MetricsWatchProcedure)
+	return g.checkNeeds(ctx, who, rule.Needs(q))
+}
+
 // checkTarget returns an error if the actor's processor or the method's socket was deleted or replaced.
 func (s *Scope) checkTarget(view kv.View, method string) error {
 	if method != "" {
-		if o, _ := model.Get(view, messages.Kind_KIND_SOCKET, s.Methods[method]); !s.isSocketOf(o, method) {
+		if o, _ := model.Get(view, messages.Kind_KIND_SOCKET, s.Methods[method]); !s.isSocketOf(o, method) || model.HookEvent(view, o) != "" {
 			return badToken("the scoped token's method %s.%s was removed", s.Class, method)
 		}
 	} else if s.Call == "" {
@@ -169,8 +222,10 @@ func (s *Scope) isSocketOf(o *messages.Object, method string) bool {
 	return socket.GetKind().Method() && socket.Processor == s.Processor && class == s.Class && name == method
 }
 
-func (s *Scope) methodNeed(method string) access.Need {
-	return access.Need{Any: []access.Right{access.RunTask}, Kind: messages.Kind_KIND_SOCKET, Name: s.Methods[method], Own: true}
+func (s *Scope) methodNeed(method string) access.Need { return runNeed(s.Methods[method]) }
+
+func runNeed(socket string) access.Need {
+	return access.Need{Any: []access.Right{access.RunTask}, Kind: messages.Kind_KIND_SOCKET, Name: socket, Own: true}
 }
 
 func (s *Scope) streamNeed() access.Need {

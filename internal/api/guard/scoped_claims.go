@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"golang.org/x/crypto/chacha20poly1305"
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -17,9 +18,10 @@ const (
 	maxScopedToken = 6 << 10
 )
 
-// Scope is what the holder of a scoped token may reach: one call, or one actor.
+// Scope is what the holder of a scoped token may reach: one call, one actor, or one query of metrics.
 type Scope struct {
-	Call string `json:"call,omitempty"`
+	Call    string `json:"call,omitempty"`
+	Metrics []byte `json:"q,omitempty"` // see MetricsQuery
 
 	Processor string            `json:"p,omitempty"` // ID
 	Class     string            `json:"c,omitempty"` // its name in the processor
@@ -27,9 +29,18 @@ type Scope struct {
 	Methods   map[string]string `json:"m,omitempty"` // socket IDs by method name
 	Watch     bool              `json:"w,omitempty"`
 	NoHistory bool              `json:"nh,omitempty"` // a watch resumes only from an offset that its subject has received
+	Visit     bool              `json:"v,omitempty"`
+	Presence  bool              `json:"pr,omitempty"`
 
 	Subject string `json:"sub,omitempty"`
 	Creator string `json:"by"` // the name of the account that created the token
+}
+
+// MetricsQuery returns the scope's query of metrics.
+func (s *Scope) MetricsQuery() *messages.QueryMetricsRequest {
+	q := new(messages.QueryMetricsRequest)
+	_ = protojson.Unmarshal(s.Metrics, q) // a node has encoded it
+	return q
 }
 
 // claims are the content of a scoped token. They are encrypted, because end users must not learn the
@@ -64,7 +75,7 @@ func (c *claims) encode(key []byte) (string, error) {
 	rand.Read(nonce)
 	token := scopedPrefix + base64.RawURLEncoding.EncodeToString(cipher.Seal(nonce, nonce, text, nil))
 	if len(token) > maxScopedToken {
-		return "", invalidScope("the token is too long: %d bytes (limit %d)", len(token), maxScopedToken).WithHint("list fewer methods")
+		return "", invalidScope("the token is too long: %d bytes (limit %d)", len(token), maxScopedToken).WithHint("list fewer methods or sockets")
 	}
 	return token, nil
 }

@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -44,6 +45,7 @@ func (s service) CreateScopedToken(ctx context.Context, request *connect.Request
 }
 
 func checkScopeRequest(m *messages.CreateScopedTokenRequest) error {
+	isForActor := m.Class != "" || m.ActorId != "" || len(m.Methods) > 0 || m.Watch || m.Visit
 	switch {
 	case m.Lifetime < 0 || m.Lifetime > maxScopedTTL.Milliseconds():
 		return invalidScope("the lifetime must be positive, and at most one day")
@@ -51,17 +53,25 @@ func checkScopeRequest(m *messages.CreateScopedTokenRequest) error {
 		return invalidScope("the subject is too long: %d bytes (limit %d)", len(m.Subject), messages.MaxSubject)
 	case strings.ContainsFunc(m.Subject, unicode.IsControl):
 		return invalidScope("the subject contains a control character")
-	case m.Call != "" && (m.Class != "" || m.ActorId != "" || len(m.Methods) > 0 || m.Watch):
+	case m.Call != "" && isForActor:
 		return invalidScope("a token for a call cannot have an actor, methods or watch")
+	case m.Metrics != nil && (isForActor || m.Call != ""):
+		return invalidScope("a token for metrics cannot have an actor or a call")
+	case m.Metrics.GetUntil() != 0:
+		return invalidScope("a live query of metrics cannot have an end time").WithHint("omit the field `until`")
+	case m.Presence && !m.Visit:
+		return invalidScope("presence needs visit")
+	case m.Visit && m.Subject == "":
+		return invalidScope("a token with visit needs a subject").WithHint("use the ID of the end user who gets the token")
 	case m.History && !m.Watch:
 		return invalidScope("history needs watch")
-	case m.Call != "":
+	case m.Call != "" || m.Metrics != nil:
 		return nil
 	case m.Class == "" || m.ActorId == "":
 		return invalidScope("specify a call, or an actor's class and ID")
 	case len(m.ActorId) > messages.MaxMailboxKey:
 		return invalidScope("the actor ID is too long: %d bytes (limit %d)", len(m.ActorId), messages.MaxMailboxKey)
-	case len(m.Methods) == 0 && !m.Watch:
+	case len(m.Methods) == 0 && !m.Watch && !m.Visit:
 		return invalidScope("the token would allow nothing").WithHint("specify methods, watch or both")
 	case len(m.Methods) > maxScopedMethods:
 		return invalidScope("too many methods: %d (limit %d)", len(m.Methods), maxScopedMethods)
@@ -79,11 +89,15 @@ func (g *Guard) createScoped(ctx context.Context, m *messages.CreateScopedTokenR
 	if err != nil {
 		return nil, err
 	}
-	c := &claims{Call: m.Call, Actor: m.ActorId, Watch: m.Watch, Subject: m.Subject, Creator: who.Name}
+	c := &claims{Call: m.Call, Actor: m.ActorId, Watch: m.Watch, Visit: m.Visit, Presence: m.Presence, Subject: m.Subject, Creator: who.Name}
 	if err := g.recordCreator(ctx, who, c); err != nil {
 		return nil, err
 	}
-	if m.Call == "" {
+	if m.Metrics != nil {
+		if err = g.allowMetrics(ctx, who, m.Metrics); err == nil {
+			c.Metrics, err = protojson.Marshal(m.Metrics)
+		}
+	} else if m.Call == "" {
 		err = g.resolveActor(ctx, who, m, &c.Scope)
 	} else if err = g.has(ctx, who, c.streamNeed()); err == nil {
 		_, err = g.config.Call(ctx, m.Call)
@@ -123,10 +137,11 @@ func (g *Guard) recordCreator(ctx context.Context, who *identity, c *claims) err
 // resolveActor adds the requested class and methods to a scope, if the caller may use them.
 func (g *Guard) resolveActor(ctx context.Context, who *identity, m *messages.CreateScopedTokenRequest, scope *Scope) error {
 	scope.Methods = map[string]string{}
+	var hooks map[string]string
 	if err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
 		scope.NoHistory = m.Watch && !m.History && model.FeatureLevel(view) >= messages.Level080 // older nodes cannot read signed offsets
 		if processor, class := classes.FindClass(view, m.Class); processor != nil {
-			scope.Processor, scope.Class = processor.Id, class
+			scope.Processor, scope.Class, hooks = processor.Id, class, model.Hooks(view, processor, class)
 			for _, method := range m.Methods {
 				scope.Methods[method] = scope.findSocket(view, m.Class, method)
 			}
@@ -141,9 +156,21 @@ func (g *Guard) resolveActor(ctx context.Context, who *identity, m *messages.Cre
 			return messages.Errorf(messages.NotFound, opScoped, "", "the method %.200s.%.200s does not exist, or %s lacks the permission RUN_TASK on it", m.Class, method, who.Name)
 		} else if err != nil {
 			return err
+		} else if hooks[method] != "" {
+			return invalidScope("the method %.200s.%.200s is a hook, which only Flow calls", m.Class, method).WithHint("remove it from the methods, and specify visit")
 		}
 	}
-	if !m.Watch {
+	for _, socket := range hooks {
+		if !m.Visit {
+			break
+		}
+		if err := g.has(ctx, who, runNeed(socket)); errors.Is(err, messages.NotFound) {
+			return messages.Errorf(messages.NotFound, opScoped, "", "%s lacks the permission RUN_TASK on a hook of the class %.200s, which a visit would call", who.Name, m.Class)
+		} else if err != nil {
+			return err
+		}
+	}
+	if !m.Watch && len(m.Methods) > 0 {
 		return nil
 	}
 	err := g.has(ctx, who, scope.streamNeed())

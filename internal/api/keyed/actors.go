@@ -10,9 +10,9 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/elasticcode/flow/internal/api/admission"
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/blobs"
+	"github.com/elasticcode/flow/internal/api/live"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/spread"
 	"github.com/elasticcode/flow/internal/archive/export"
@@ -29,7 +29,9 @@ type Actors struct {
 	service
 	blobs *blobs.Service
 
-	watching admission.InFlight // separate from the requests that wait for results, so that watchers cannot displace them
+	// Hub reports the changes for which Watch waits.
+	Hub   *live.Hub
+	waits sharedWaits
 }
 
 // class is an actor class in a processor.

@@ -25,9 +25,15 @@ func readArguments(r *http.Request) (*messages.Arguments, error) {
 		return nil, errNotJSON
 	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxBody+1))
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, errUnavailable
+	}
+	return parseArguments(body)
+}
+
+// parseArguments returns the arguments in a body or a frame.
+func parseArguments(body []byte) (*messages.Arguments, error) {
+	switch {
 	case len(body) > maxBody:
 		return nil, errTooLarge
 	case len(body) == 0:

@@ -13,6 +13,11 @@ const (
 	maxBurst        = 100
 	maxConcurrent   = 16 // streams and unfinished calls
 
+	// Subscriptions have their own limits, so that they never take the place of a call.
+	subscribeInterval = time.Second / 100
+	maxSubscriptions  = 256
+	maxVisits         = 16
+
 	// An unused quota is dropped after idleTTL, or after abandonedTTL if it has abandoned calls. With
 	// more than maxQuotas, only idleTTL applies.
 	idleTTL      = time.Minute
@@ -39,10 +44,12 @@ type limiter struct {
 
 // quota counts what one end user is using.
 type quota struct {
-	refilled time.Time // when a whole burst is available again; guarded by limiter.mu
+	// These say when a whole burst of requests or subscriptions is available again. limiter.mu guards them.
+	refilled, subscribed time.Time
 
-	mu   sync.Mutex
-	uses map[string]use // by idempotency key, or "" for streams; has no zero values
+	mu                    sync.Mutex
+	subscriptions, visits int
+	uses                  map[string]use // by idempotency key, or "" for streams; has no zero values
 }
 
 // use counts once for each open request, and once if it has only an abandoned call. A retry therefore
@@ -56,6 +63,29 @@ type use struct {
 func (l *limiter) admit(key quotaKey, now time.Time) (*quota, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	q := l.quota(key, now)
+	return q, spend(&q.refilled, now, requestInterval, maxBurst)
+}
+
+// admitSubscription is like admit, for a new subscription.
+func (l *limiter) admitSubscription(key quotaKey, now time.Time) (*quota, bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	q := l.quota(key, now)
+	return q, spend(&q.subscribed, now, subscribeInterval, 2*maxSubscriptions)
+}
+
+// spend takes one request from a burst, and reports whether there was one.
+func spend(refilled *time.Time, now time.Time, interval time.Duration, burst int) bool {
+	debt := max(refilled.Sub(now), 0) + interval
+	if debt > time.Duration(burst)*interval {
+		return false
+	}
+	*refilled = now.Add(debt)
+	return true
+}
+
+func (l *limiter) quota(key quotaKey, now time.Time) *quota {
 	if l.quotas == nil {
 		l.quotas = map[quotaKey]*quota{}
 	}
@@ -68,24 +98,37 @@ func (l *limiter) admit(key quotaKey, now time.Time) (*quota, bool) {
 		q = &quota{uses: map[string]use{}}
 		l.quotas[key] = q
 	}
-	debt := max(q.refilled.Sub(now), 0) + requestInterval
-	if debt > maxBurst*requestInterval {
-		return q, false
+	return q
+}
+
+// take adds one to a count of the quota, unless it is at its limit.
+func (q *quota) take(count *int, limit int) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if *count == limit {
+		return false
 	}
-	q.refilled = now.Add(debt)
-	return q, true
+	*count++
+	return true
+}
+
+// give reverses take.
+func (q *quota) give(count *int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	*count--
 }
 
 func (q *quota) expired(now time.Time, crowded bool) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	idle := now.Sub(q.refilled)
+	idle := min(now.Sub(q.refilled), now.Sub(q.subscribed))
 	for _, u := range q.uses {
 		if u.requests > 0 || idle < abandonedTTL && !crowded {
 			return false
 		}
 	}
-	return idle >= idleTTL
+	return idle >= idleTTL && q.subscriptions == 0
 }
 
 // enter adds an open request, and reports whether it fits.

@@ -9,6 +9,7 @@ import (
 
 	"connectrpc.com/connect"
 
+	"github.com/elasticcode/flow/internal/api/live"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
 )
@@ -36,6 +37,20 @@ var (
 	errHistory   = &refusal{http.StatusNotFound, "not_found", "the token cannot read from this offset; watch without an offset, or create the token with history"}
 	errConflict  = &refusal{http.StatusConflict, "already_exists", "the idempotency key was used with other arguments, or the method does not accept calls"}
 
+	errOperation     = &refusal{http.StatusBadRequest, "invalid_argument", "the frame has an unknown operation"}
+	errLive          = &refusal{http.StatusBadRequest, "invalid_argument", "a live read needs a read-only method, and arguments that match its parameters"}
+	errQuery         = &refusal{http.StatusBadRequest, "invalid_argument", "the token's query of metrics is invalid"}
+	errLargeResult   = &refusal{http.StatusBadRequest, "invalid_argument", "the result is larger than 256 KiB"}
+	errLargePresence = &refusal{http.StatusBadRequest, "invalid_argument", "the presence is larger than 1 KiB"}
+	errNoPresence    = &refusal{http.StatusForbidden, "permission_denied", "the token does not allow presence"}
+	errErased        = &refusal{http.StatusNotFound, "not_found", "the actor was erased"}
+
+	errSubscribing   = &refusal{http.StatusTooManyRequests, "resource_exhausted", "too many new subscriptions (limit 100 a second)"}
+	errSubscriptions = &refusal{http.StatusTooManyRequests, "resource_exhausted", "too many subscriptions (limit 256)"}
+	errVisits        = &refusal{http.StatusTooManyRequests, "resource_exhausted", "too many visits (limit 16)"}
+	errActorFull     = &refusal{http.StatusTooManyRequests, "resource_exhausted", "the actor has too many visits (limit 1,000)"}
+	errWebSockets    = &refusal{http.StatusServiceUnavailable, "unavailable", "the node has too many WebSockets; try again"}
+
 	errRate        = &refusal{http.StatusTooManyRequests, "resource_exhausted", "too many requests (limit 20 a second)"}
 	errConcurrency = &refusal{http.StatusTooManyRequests, "resource_exhausted", "too many streams and unfinished calls (limit 16)"}
 	errBusy        = &refusal{http.StatusTooManyRequests, "resource_exhausted", "the service is busy; try again"}
@@ -54,7 +69,13 @@ func refusalOf(err error) *refusal {
 	if r, ok := errors.AsType[*refusal](err); ok {
 		return r
 	}
-	switch {
+	switch known, _ := errors.AsType[*messages.Error](err); {
+	case known == live.ErrTooLarge:
+		return errLargeResult
+	case known == live.ErrErased:
+		return errErased
+	case known == live.ErrFull:
+		return errActorFull
 	case errors.As(err, new(rpc.Unauthenticated)):
 		return errToken
 	case errors.Is(err, context.Canceled), errors.As(err, new(*connect.Error)):

@@ -1,4 +1,4 @@
-// Package scoped serves the two routes that accept scoped tokens. Their clients are end users, so it
+// Package scoped serves the routes and the WebSocket that accept scoped tokens. Their clients are end users, so it
 // builds each request from the token and the JSON arguments alone, and never forwards an error's text.
 package scoped
 
@@ -12,6 +12,7 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/live"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -37,6 +38,15 @@ type Backend struct {
 	TryRead func(context.Context, *messages.RunRequest) (*messages.CallInfo, error)
 	// TypedRequest returns the request for a call, if its arguments have the declared types.
 	TypedRequest func(ctx context.Context, socket string, arguments *messages.Arguments) (*messages.RunRequest, error)
+
+	Hub     *live.Hub
+	Metrics Method[messages.QueryMetricsRequest, messages.MetricsReport]
+	// CheckLive returns an error if the cluster's feature level is too low for the WebSocket.
+	CheckLive func(context.Context) error
+	// Probe returns an error unless this node reaches a quorum of the meta group.
+	Probe func(context.Context) error
+	// MaxWebSockets limits the open WebSockets. If it is 0, the limit is 1,024.
+	MaxWebSockets int
 }
 
 // Service is the handler of the routes.
@@ -45,6 +55,7 @@ type Service struct {
 	backend Backend
 	logger  *slog.Logger
 	limiter limiter
+	pages   pages
 }
 
 // New returns the handler of the routes.
@@ -60,7 +71,7 @@ func New(guard *guard.Guard, backend Backend, logger *slog.Logger) *Service {
 // that follows.
 func Route(scoped, other http.Handler, hasEndpoint func(*http.Request) bool) http.Handler {
 	forEndpoint := func(r *http.Request) bool {
-		return r.Method != http.MethodOptions && !guard.HasScopedToken(r.Header) && !guard.HasScopedTokenInURL(r) && hasEndpoint(r)
+		return r.Method != http.MethodOptions && !isWebSocket(r) && !guard.HasScopedToken(r.Header) && !guard.HasScopedTokenInURL(r) && hasEndpoint(r)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -93,10 +104,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		return
 	}
-	refusal := refusalOf(err)
-	if refusal == errInternal {
-		s.logger.Error("request failed", "procedure", guard.ScopedPath, "error", err)
-	}
+	refusal := s.refuse(err)
 	if header.Get(appliedHeader) == acknowledge {
 		return // the body has no outcome, so the client repeats its request, and gets the refusal then
 	}
@@ -108,7 +116,19 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// refuse returns the refusal for an error, and logs an unexpected one.
+func (s *Service) refuse(err error) *refusal {
+	refusal := refusalOf(err)
+	if refusal == errInternal {
+		s.logger.Error("request failed", "procedure", guard.ScopedPath, "error", err)
+	}
+	return refusal
+}
+
 func (s *Service) serve(w http.ResponseWriter, r *http.Request, events *stream) error {
+	if r.URL.Path == guard.ScopedPath && isWebSocket(r) {
+		return s.accept(w, r)
+	}
 	holder, err := s.guard.Holder(r)
 	if err != nil {
 		return err
@@ -121,7 +141,9 @@ func (s *Service) serve(w http.ResponseWriter, r *http.Request, events *stream) 
 	case r.URL.Query().Has(messages.ActorIDArgument):
 		return errActorID
 	case r.Method == http.MethodGet && r.URL.Path == guard.ScopedPath:
-		return holder.Serve(r.Context(), "", func(ctx context.Context) error { return s.follow(events, r.WithContext(ctx), holder, quota) })
+		return holder.Serve(r.Context(), guard.StreamAccess, func(ctx context.Context) error { return s.follow(events, r.WithContext(ctx), holder, quota) })
+	case r.Method == http.MethodPost && ok && strings.HasPrefix(method, "."): // it would name another access
+		return errScope
 	case r.Method == http.MethodPost && ok && method != "":
 		return holder.Serve(r.Context(), method, func(ctx context.Context) error { return s.call(w, r.WithContext(ctx), holder, method, quota) })
 	}

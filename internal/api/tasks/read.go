@@ -92,7 +92,16 @@ func (t *Service) tryRead(ctx context.Context, header http.Header, m *messages.R
 }
 
 // read runs a read, unless it returns a fallback.
-func (t *Service) read(ctx context.Context, header http.Header, to *target.Socket, m *messages.RunRequest) (_ *messages.CallInfo, reason messages.ReadFallback, err error) {
+func (t *Service) read(ctx context.Context, header http.Header, to *target.Socket, m *messages.RunRequest) (*messages.CallInfo, messages.ReadFallback, error) {
+	call, reason, err := t.readCall(ctx, header, to, m)
+	if call == nil {
+		return nil, reason, err
+	}
+	return calls.Info(call), reason, nil
+}
+
+// readCall is like read, but returns the record that a stored call would have.
+func (t *Service) readCall(ctx context.Context, header http.Header, to *target.Socket, m *messages.RunRequest) (_ *messages.Call, reason messages.ReadFallback, err error) {
 	began := time.Now()
 	call, err := t.unstoredCall(header, to, m)
 	if err != nil {
@@ -103,7 +112,7 @@ func (t *Service) read(ctx context.Context, header http.Header, to *target.Socke
 	}
 	var ok bool
 	if call.MailboxKey, ok = stored.ActorID(call.Arguments); !ok {
-		return nil, reason, messages.Errorf(messages.Invalid, opRead, "socket "+to.Name, "%s must be a string or an integer of at most %d bytes", messages.ActorIDArgument, messages.MaxMailboxKey)
+		return nil, reason, badActorID(to)
 	}
 	if reason, err = t.Reader.Read(ctx, call); err != nil || reason != messages.ReadFallback_FALLBACK_NONE {
 		return nil, reason, err
@@ -114,9 +123,12 @@ func (t *Service) read(ctx context.Context, header http.Header, to *target.Socke
 		call.State = messages.CallState_FAILED
 	}
 	t.Reader.Trace(call)
-	info := calls.Info(call)
-	t.readMetrics.count(info.State, took)
-	return info, reason, nil
+	t.readMetrics.count(calls.StateWord(call.State), took)
+	return call, reason, nil
+}
+
+func badActorID(to *target.Socket) error {
+	return messages.Errorf(messages.Invalid, opRead, "socket "+to.Name, "%s must be a string or an integer of at most %d bytes", messages.ActorIDArgument, messages.MaxMailboxKey)
 }
 
 // unstoredCall checks a read's arguments, and returns the record that a call would have.

@@ -189,6 +189,14 @@ const (
 	ReadUncommitted Bug = "read-uncommitted" // a read uses the instance of a write that is not committed
 )
 
+// Bugs in live reads and visits.
+const (
+	VersionAfterRead Bug = "version-after-read" // a view notes its actor's version after its method has run
+	PrivateShared    Bug = "private-shared"     // a result is shared although its method has asked for the caller
+	LateConnect      Bug = "late-connect"       // a resent command begins a visit that has already ended
+	MovedVisitStays  Bug = "moved-visit-stays"  // a visit that has moved with its actor never expires
+)
+
 // SlotIgnoresPin makes a slot run a call with its current code, although the lease names another commit.
 const SlotIgnoresPin Bug = "slot-ignores-pin"
 

@@ -61,6 +61,7 @@ type Config struct {
 	Snapshot        int64         // log bytes of a group after which it takes a snapshot, and that it keeps behind one, four times what a node holds before its store has it; 0: 64 MiB
 	Hosts           []string      // names that lead to this node, besides its own: browsers may use them
 	Pages           []string      // sites whose web pages may call functions over HTTP
+	MaxWebSockets   int           // of web pages; the default depends on the memory and the file limit
 	MetricsSockets  int           // maximum number of sockets that have their own series in /metrics
 	UI              fs.FS         // files of the web UI; nil: there is none
 	Insecure        bool          // allow a bind that is not loopback, and plain HTTP from there
@@ -227,6 +228,9 @@ func (c Config) validate() error {
 	}
 	if err := c.validateTraces(); err != nil {
 		return err
+	}
+	if c.MaxWebSockets < 0 {
+		return fmt.Errorf("--max-websockets %d: the limit cannot be negative", c.MaxWebSockets)
 	}
 	for _, site := range c.Pages {
 		if err := api.CheckSite(site); err != nil {

@@ -42,6 +42,8 @@ func actorOf(view kv.View, request *messages.QueryRequest) (_ move.Name, id stri
 		return classOf(q.Actors), q.Actors.GetActorId(), q.Actors != nil && q.Actors.ActorId != nil
 	case *messages.QueryRequest_Notifications:
 		return classOf(q.Notifications), q.Notifications.GetActorId(), !q.Notifications.GetFormer()
+	case *messages.QueryRequest_ActorVersion:
+		return classOf(q.ActorVersion), q.ActorVersion.GetActorId(), true
 	case *messages.QueryRequest_Map:
 		return classOf(q.Map), q.Map.GetActorId(), !isOfMethod(q.Map)
 	case *messages.QueryRequest_Mailboxes:

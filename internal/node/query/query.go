@@ -137,6 +137,11 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 	case *messages.QueryRequest_Notifications:
 		page, err := partition.Notifications(view, q.Notifications)
 		to.Notifications, to.Stay = page, partition.NotificationsStay(view, q.Notifications)
+		to.StateId = partition.NotifiedID(view, messages.GroupID(request.GetGroup()), q.Notifications)
+		return err
+	case *messages.QueryRequest_ActorVersion:
+		var err error
+		to.ActorVersion, err = partition.ActorVersion(view, messages.GroupID(request.GetGroup()), q.ActorVersion)
 		return err
 	case *messages.QueryRequest_Items:
 		page, err := partition.Items(view, q.Items)

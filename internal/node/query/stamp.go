@@ -79,6 +79,8 @@ func subjectsOf(request *messages.QueryRequest) (sockets []string, processorID s
 		processorID = q.Move.GetProcessor()
 	case *messages.QueryRequest_Notifications:
 		processorID = q.Notifications.GetProcessor()
+	case *messages.QueryRequest_ActorVersion:
+		processorID = q.ActorVersion.GetProcessor()
 	case *messages.QueryRequest_Map:
 		if !isOfMethod(q.Map) {
 			processorID = q.Map.GetProcessor()

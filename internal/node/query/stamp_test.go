@@ -32,11 +32,11 @@ const (
 
 var queryRules = map[rule]string{
 	byID:      "call calls chunks explain logs redrive workflow key items journal call_blobs lease",
-	whole:     "resolve release blobs backlogs sources demand erasable applied_from",
+	whole:     "resolve release blobs backlogs sources demand erasable applied_from changes",
 	homeOnly:  "gates schedules named_schedules limits code",
 	merged:    "stats pins canary metrics busiest activity waiting standings sinks",
 	combined:  "list find dead answers pressure workflow_pins recording actors mailboxes actor_data move",
-	followed:  "map notifications",
+	followed:  "map notifications actor_version",
 	routed:    "former_owner read",
 	aboutCall: "repair",
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/cluster/rollback"
 	"github.com/elasticcode/flow/internal/connectors/ingest"
 	"github.com/elasticcode/flow/internal/connectors/sink"
+	"github.com/elasticcode/flow/internal/node/query/changelog"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
 )
@@ -32,6 +33,8 @@ type Replica struct {
 	SinkTask   *LeaderTask
 	Sources    *ingest.Runner
 	SourceTask *LeaderTask
+
+	Changes changelog.Log // of a partition
 
 	mismatched atomic.Value // []messages.NodeID
 }

@@ -221,6 +221,7 @@ var methods = map[string]Rule{
 	actors + "PruneIndexes": onProcessor[*messages.PruneIndexesRequest](EditProcessorCode),
 
 	actors + "Read":    requires(run),
+	actors + "Live":    requires(func(m *messages.LiveRequest) []Need { return run(&messages.RunRequest{Socket: m.Socket}) }),
 	actors + "ReadMap": class[*messages.ReadMapRequest](readSocket),
 	actors + "Watch":   requires(readClass[*messages.WatchActorRequest]),
 

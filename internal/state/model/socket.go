@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/wiring"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
+	codesetting "github.com/elasticcode/flow/messages/setting"
 )
 
 // CheckNewSocket refuses what cannot be a socket, and puts ids in the place of
@@ -150,6 +151,31 @@ func IsWebhook(view kv.View, o *messages.Object) bool {
 	return FeatureLevel(view) >= messages.Level080 && store.Load(view, messages.Kind_KIND_TASK, o.GetSocket().GetTask()).GetTask().GetWebhook() != nil
 }
 
+// HookEvent returns the event for which a socket's method is its class's hook, or "".
+func HookEvent(view kv.View, o *messages.Object) string {
+	if !o.GetSocket().GetKind().Method() || FeatureLevel(view) < messages.Level080 {
+		return ""
+	}
+	if task := store.Load(view, messages.Kind_KIND_TASK, o.GetSocket().Task).GetTask(); !task.GetRetired() {
+		return codesetting.HookEvent(task.GetSettings())
+	}
+	return ""
+}
+
+// Hooks returns the socket IDs of a class's hooks, by the names of their methods.
+func Hooks(view kv.View, processor *messages.Object, class string) map[string]string {
+	hooks := map[string]string{}
+	for _, method := range store.KeysBelow(view, store.NameKey(messages.Kind_KIND_TASK, processor.Name+"."+class+".")) {
+		task := store.Reference{Kind: messages.Kind_KIND_TASK, ID: store.TaskID(processor.Id, class+"."+method)}
+		for _, o := range store.Referring(view, task, messages.Kind_KIND_SOCKET) {
+			if HookEvent(view, o) != "" {
+				hooks[method] = o.Id
+			}
+		}
+	}
+	return hooks
+}
+
 // socketConfiguration is what a partition needs of a socket and its queue. The
 // plugs of the network are asked for only if it has any.
 func socketConfiguration(view kv.View, w func() *wiring.Graph, o *messages.Object, q *messages.Queue) *messages.ConfigureSocket {
@@ -172,7 +198,7 @@ func socketConfiguration(view kv.View, w func() *wiring.Graph, o *messages.Objec
 		m.AfterRetries, m.Deadline = s.AfterRetries, s.Deadline
 	}
 	mailboxes.ConfigureMailbox(view, s, m)
-	m.Webhook = IsWebhook(view, o)
+	m.Webhook, m.On = IsWebhook(view, o), HookEvent(view, o)
 	m.Schedule, m.Sinks = scheduleOf(view, o), connectors.SinksOf(view, o.Name)
 	if store.Refers(view, store.ReferenceTo(o), messages.Kind_KIND_PLUG) {
 		w().Wire(view, o, m)

@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/model/topics"
 	"github.com/elasticcode/flow/internal/state/storedtext"
 	"github.com/elasticcode/flow/messages"
+	codesetting "github.com/elasticcode/flow/messages/setting"
 )
 
 // CheckFunctions refuses functions that cannot be the tasks of a processor:
@@ -32,6 +33,9 @@ func (c *change) CheckFunctions(op string, processor *messages.Object, functions
 				return messages.Errorf(messages.Invalid, op, processor.Name, "%s", storedtext.ArgumentName.At(FeatureLevel(c), p.Name, f.Name))
 			}
 		}
+	}
+	if err := codesetting.CheckHooks(functions); err != nil && FeatureLevel(c) >= messages.Level080 {
+		return messages.Errorf(messages.Invalid, op, processor.Name, "%v", err)
 	}
 	for _, task := range c.vanished(processor, functions) {
 		sockets := store.Referring(c, store.ReferenceTo(task), messages.Kind_KIND_SOCKET)

@@ -43,6 +43,7 @@ func ActorsWithPositions(view kv.View, group messages.GroupID, q *messages.Actor
 			info.Reminders = append(info.Reminders, &messages.ReminderInfo{Method: r.Method, Call: rec.ID().String(), Due: max(rec.NotBefore, rec.Received), Every: r.Every, Stalled: rec.Stalled,
 				RunTags: rec.RunTags.GetPairs()})
 		}
+		info.Visits = actor.Visits(view, id).GetVisits()
 		page.Actors = append(page.Actors, info)
 		return page, nil, nil
 	}

@@ -3,6 +3,7 @@ package partition
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/state/partition/actordata"
 	"github.com/elasticcode/flow/internal/state/partition/actorindex"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/batches"
@@ -14,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/sinks"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
+	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/workflows"
@@ -40,6 +42,9 @@ func configureProcessor(ctx *apply.Context, c *messages.ConfigureProcessor) (*me
 	calls.WatchWithdrawn(ctx, p.Config, c)
 	calls.WatchMethods(ctx, p, c)
 	durable.WatchVersions(ctx, p, c)
+	if p.Config.GetCommit() != c.Commit && len(actor.ClassNames(ctx.Tx, p.ID)) > 0 {
+		actordata.AllChanged(ctx)
+	}
 	opened := p.Config.GetLenders()
 	p.Config, p.Leaving = c, false
 	durable.SendSources(ctx, p, opened)

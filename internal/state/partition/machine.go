@@ -29,6 +29,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/internal/state/partition/storedcode"
 	"github.com/elasticcode/flow/internal/state/partition/values"
+	"github.com/elasticcode/flow/internal/state/partition/visits"
 	"github.com/elasticcode/flow/internal/state/partition/workflows"
 	"github.com/elasticcode/flow/messages"
 )
@@ -144,7 +145,7 @@ var errNotOurs = errors.New("not a partition command")
 var handlers = func() map[messages.CommandType]apply.Command {
 	all := map[messages.CommandType]apply.Command{}
 	for _, c := range slices.Concat(own, calls.Commands, actorindex.Commands, actorimport.Commands, gates.Commands, queues.Commands, schedules.Commands, workflows.Commands,
-		durable.Commands, erasure.Commands, letters.Commands, limits.Commands, moves.Commands, requests.Commands, reruns.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands) {
+		durable.Commands, erasure.Commands, letters.Commands, limits.Commands, moves.Commands, requests.Commands, reruns.Commands, sinks.Commands, slots.Commands, sources.Commands, storedcode.Commands, values.Commands, visits.Commands) {
 		all[c.Type] = c
 	}
 	return all

@@ -35,7 +35,7 @@ var deployCommands = []command{
 			{Usage: "webhook NAME" + functionUsage, Help: "A function that receives HTTP requests."},
 			{Usage: "generator NAME" + functionUsage, Help: "A generator."},
 			{Usage: "durable NAME" + functionUsage, Help: "A durable function."},
-			{Usage: "method CLASS.NAME [readonly] [durable]" + functionUsage, Help: "A method of an actor."},
+			{Usage: "method CLASS.NAME [readonly] [durable] [on=EVENT]" + functionUsage, Help: "A method of an actor. With on, it is the hook for connect or disconnect."},
 			{Usage: "class NAME fields=NAMES", Help: "The fields of a class, after its methods."},
 			{Usage: "limit NAME [FIELD=VALUE...]", Help: "A shared limit, with the fields of DeclaredLimit."},
 			{Usage: "subscribe TOPIC [binding=PATTERN] [actor=FIELD]", Help: "A subscription of the function or method before it."},
@@ -145,6 +145,9 @@ func (w *world) manifest(l *script.Line) *messages.Manifest {
 		}
 		if clause.Name == "task" && clause.Has("batch") {
 			f.Settings = []*messages.Setting{{Name: messages.BatchSetting, Value: clause.Text("batch", "")}}
+		}
+		if clause.Name == "method" && clause.Has("on") {
+			f.Settings = []*messages.Setting{{Name: "on", Value: clause.Text("on", "")}}
 		}
 		m.Functions = append(m.Functions, f)
 		describeEnum(f, clause)

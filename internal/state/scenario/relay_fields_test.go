@@ -31,7 +31,7 @@ var relayRules = map[relayRule]string{
 		attempt affinity charge after limit_attempt run_ahead appended left_home turn_offered claim_refused cost_ignored has_log has_artifacts
 		items set_tags progress workflow tries crashes lost snoozes last_error stalled misfit misfit_tag tried_version stalls method_missing
 		overdue has_result has_output finished error resolve_key seen_state seen_entries retained_bytes result output log artifacts
-		joined rerun again repaired_as paused_by_parent batch batch_seq leased_batch`,
+		shareable joined rerun again repaired_as paused_by_parent batch batch_seq leased_batch`,
 	excluded: "parents arrivals reminder same_commit plugs_of",
 }
 

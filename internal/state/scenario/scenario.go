@@ -19,12 +19,12 @@ type command = script.Command[*world]
 func commands() []command {
 	return slices.Concat(networkCommands, deliveryCommands, deployCommands, objectCommands, slotCommands, callCommands,
 		attemptCommands, durableCommands, matchCommands, recoveryCommands, blobCommands,
-		limitCommands, actorCommands, routingCommands, scheduleCommands, rawCommands)
+		limitCommands, actorCommands, visitCommands, routingCommands, scheduleCommands, rawCommands)
 }
 
 // watchers lists the functions that describe the state. A command's output is what changes in their facts.
 func watchers() []func(*world) []fact {
-	return []func(*world) []fact{processorFacts, routeFacts, callFacts, answerFacts, actorFacts, gateFacts, scheduleFacts, letterFacts, outboxFacts}
+	return []func(*world) []fact{processorFacts, routeFacts, callFacts, answerFacts, actorFacts, visitFacts, gateFacts, scheduleFacts, letterFacts, outboxFacts}
 }
 
 // Run runs each .txt file in a folder and its subfolders as a subtest.

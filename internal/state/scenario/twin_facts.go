@@ -13,7 +13,7 @@ import (
 
 // twinWatchers describe what users see, without the partitions and nodes that have it.
 func twinWatchers() []func(*world) []fact {
-	return []func(*world) []fact{processorFacts, listedCallFacts, placeless(answerFacts), placeless(actorFacts), gateFacts, scheduleFacts, letterFacts}
+	return []func(*world) []fact{processorFacts, listedCallFacts, placeless(answerFacts), placeless(actorFacts), placeless(visitFacts), gateFacts, scheduleFacts, letterFacts}
 }
 
 var (

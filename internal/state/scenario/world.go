@@ -27,6 +27,9 @@ type world struct {
 	workCap int   // see partition.Machine
 	twin    *twin // nil unless the world repeats another one to compare shards
 
+	visited       []visitedActor // those that a command has named
+	visitCommands uint64         // the number of the last ChangeVisits
+
 	upSince   int64 // when the latest downtime ended
 	ticksHeld bool  // the leaders propose no ticks of schedules
 

@@ -82,6 +82,8 @@ type Done struct {
 	SetTags  []string           // as in messages.Complete
 	Cost     *int64             // as in messages.Complete
 
+	Shareable bool // as in messages.Complete
+
 	Changes *messages.Changes // of a method or a turn, which can also end as SUSPENDED, STALLED or TURN_CANCELLED
 	Miss    uint32            // if not 0, the attempt has no outcome yet, and the runner lacks the journal from this turn on
 

@@ -24,6 +24,7 @@ type Work struct {
 	Kind       messages.FunctionKind
 	ActorID    string              // of a method
 	Subject    string              // of a method: the end user who called it, or empty
+	Visits     []*messages.Visit   // of a method that is not durable
 	State      []byte              // of a method: the actor's state as JSON, or empty
 	StateTag   string              // identifies State
 	Checkpoint []byte              // the last checkpoint as JSON, or empty

@@ -10,7 +10,6 @@ const { Members } = require('./batches.cjs');
 const { bounded, details, failure } = require('./failures.cjs');
 const { NOTHING } = require('./module.cjs');
 const { Log } = require('./printing.cjs');
-const { hasDetails } = require('./progress.cjs');
 const { Tags } = require('./tags.cjs');
 
 /**
@@ -40,6 +39,8 @@ class Call {
   /** Created on demand, unless the call has a context. @type {InstanceType<typeof Tags> | undefined} */
   #tags;
   snoozes = 0;
+  /** Whether this is a live read that has not asked for its caller. */
+  isShareable = false;
   /** Created by the first send that is a promise, or is refused. @type {InstanceType<typeof import('./sends.cjs').Sends> | undefined} */
   sends;
 
@@ -215,7 +216,8 @@ class Call {
   end(answer, next) {
     this.ended = true;
     this.runner.inputs.release(this);
-    if (this.report && hasDetails(this.report)) pipe.writeProgress(this.seq, this.report);
+    if (this.report) pipe.writeProgress(this.seq, this.report);
+    if (this.isShareable) pipe.writeShareable(this.seq);
     if (answer.changes) pipe.writeChanges(this.seq, answer.changes);
     pipe.writeAnswer(this.seq, answer, next);
   }

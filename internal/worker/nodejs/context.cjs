@@ -65,16 +65,33 @@ function thisCall(runner) {
     if (!scope?.actor) throw new TypeError(`${name}() works only in a method of an actor`);
     return scope;
   };
+  /** Keeps a live read from being shared. A later call may be using this object. */
+  const askForCaller = () => {
+    call.isShareable = false;
+    const current = runner.scheduler.current();
+    if (current) current.isShareable = false;
+  };
   return {
     id: execution?.recordedId || (execution?.id ?? call.id), step: origin.step, key: execution?.seed ?? call.id, attempt: Number(target.attempt), tracking, socket: target.socket, traceparent: target.trace, tracestate: target.traceState,
     retries: target.tries, crashes: target.crashes, lost: target.lost, maxRetries: target.maxRetries,
     actorId: scope?.actorId,
-    subject: scope?.subject ?? '',
+    get subject() {
+      askForCaller();
+      return scope?.subject ?? '';
+    },
+    set subject(value) {
+      Object.defineProperty(this, 'subject', { value, writable: true });
+    },
+    visits: () => {
+      if (execution) throw new TypeError('a durable method cannot read visits(), because a replay would see other visits; read them in a plain method');
+      return ofActor('visits').visits.map((visit) => ({ ...visit }));
+    },
     lastCheckpoint: origin.checkpoint,
     get snoozes() {
       return own()?.snoozes ?? 0;
     },
     get tags() {
+      askForCaller();
       return (own() ?? execution ?? call).tags.all();
     },
     // A program of 0.5.0 may keep its own properties with these names.
@@ -86,6 +103,7 @@ function thisCall(runner) {
     },
     setTags: (/** @type {unknown} */ tags) => {
       const running = own();
+      askForCaller(); // a sent tag cannot be set
       if (running?.ended) throw new Error('the call has already ended');
       if (running) running.tags.set(tags, running.seq);
       else if (execution?.running) execution.tags.set(tags, execution.replaying ? undefined : execution.call.seq);
@@ -100,7 +118,7 @@ function thisCall(runner) {
     get shouldContinue() {
       return execution?.shouldContinue ?? false;
     },
-    progress: (done, total = 0, message = '', data = undefined) => {
+    progress: (done = 0, total = 0, message = '', data = undefined) => {
       const report = encodeReport(done, total, message, data);
       const running = attempt();
       if (running.ended || (execution?.replaying && !running.origin.step)) return;

@@ -11,7 +11,7 @@ const ANSWERS = 4;
 const MAX_FRAME = (64 << 20) + (1 << 20);
 const PIECE = 64 << 10; // a pipe's capacity
 const [RUN, HELLO, CANCEL, STAYS, OVERDUE] = [1, 2, 3, 4, 6]; // frames from the node
-const [SAID, WAITS, GOES, ALIVE, OUTPUT, READ_MAP, WARNING, TAGS, COST] = [9, 10, 11, 18, 19, 20, 21, 24, 27];
+const [SAID, WAITS, GOES, ALIVE, OUTPUT, READ_MAP, WARNING, TAGS, COST, SHAREABLE] = [9, 10, 11, 18, 19, 20, 21, 24, 27, 28];
 const [READY, BEGUN, RESULT, DONE, LEFT, LEND, WANT, STRAY, CHANGES, APPEND, PROGRESS, BLOB, ARTIFACTS] = [1, 2, 3, 4, 5, 6, 7, 12, 13, 14, 15, 16, 17];
 const [OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS] = [1, 2, 5, 6, 7, 8, 9, 100, 101];
 const IDS = 36; // bytes of an id
@@ -266,6 +266,9 @@ function writeCost(seq, cost) {
   writeFrame(COST, seq, body);
 }
 
+/** Reports that a live read has not asked for its caller. @param {number} seq */
+const writeShareable = (seq) => writeFrame(SHAREABLE, seq, Buffer.alloc(0));
+
 /** Requests a page of a stored map. @param {number} seq @param {string} json */
 const writeMapRead = (seq, json) => writeFrame(READ_MAP, seq, Buffer.from(json));
 
@@ -331,5 +334,5 @@ const writeWant = () => send(Buffer.from([0, 0, 0, 1, WANT]));
 module.exports = {
   REQUESTS, CANCEL, OVERDUE, OK, EXCEPTION, INTERRUPTED, BAD_RESULT, SUSPENDED, STALLED, CANCELLED, TREE, MISS,
   Requests, batch, flush, readAll, readHello, writeAll, writeBegun, writeAnswer, writeAppend, writeArtifacts, writeBlob, writeChanges, writeMapRead, writeProgress, writeStray, writeReady, writeLend, writeWant,
-  writeAlive, writeCost, writeGoes, writeOutput, writeSaid, writeTags, writeWaits, writeWarning,
+  writeAlive, writeCost, writeGoes, writeOutput, writeSaid, writeShareable, writeTags, writeWaits, writeWarning,
 };

@@ -20,7 +20,4 @@ function encodeReport(done, total, message, data) {
   return report;
 }
 
-/** Reports whether a report has a message or data. Only such a report is stored. @param {Buffer} report */
-const hasDetails = (report) => report.length > HEADER;
-
-module.exports = { encodeReport, hasDetails };
+module.exports = { encodeReport };

@@ -54,6 +54,9 @@ class Transaction {
     this.actor = actor;
     this.actorId = actorId;
     this.subject = '';
+    /** @type {import('elasticcode').Visit[]} */
+    this.visits = [];
+    this.isLive = false;
     /** @type {Request[]} */
     this.requests = [];
     /** @type {Map<string, object>} */
@@ -139,8 +142,9 @@ class Transaction {
     this.reminders.clear();
   }
 
-  /** Stops a method that runs ahead. It starts again when the actor's earlier methods have committed. */
+  /** Stops a live read, and a method that runs ahead. That one starts again when the actor's earlier methods have committed. */
   beforeRequest() {
+    if (this.isLive) throw new ReadOnly('a live read can use only its own actor, because other changes would not update its result; copy the data into this actor');
     if (!this.postponed && (!this.isAhead || this.closed)) return;
     this.postponed = true;
     throw new Error("the method will start again when the actor's earlier methods have committed");

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,7 +26,12 @@ func hasContext(w *contract.Work) bool {
 func AppendContext(b []byte, w *contract.Work) []byte {
 	b = appendString(append(b, `{"kind":`...), w.Kind.Word())
 	b = rawMember(b, "checkpoint", w.Checkpoint)
-	b = appendTags(b, w.Tags, w.RunTags)
+	tags := w.Tags
+	if messages.IsLiveRead(w.Kind, tags) {
+		tags = slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return tag == messages.LiveTag })
+		b = boolMember(b, "live", true)
+	}
+	b = appendTags(b, tags, w.RunTags)
 	b = intMember(b, "snoozes", int64(w.Snoozes))
 	step := w.Turn.GetStep()
 	if step != nil {
@@ -38,6 +44,7 @@ func AppendContext(b []byte, w *contract.Work) []byte {
 	if w.Kind.Method() || step.GetKind().Method() {
 		b = appendString(member(b, "actor_id"), w.ActorID)
 		b = stringMember(b, "subject", w.Subject)
+		b = listMember(b, "visits", w.Visits, appendVisit)
 		b = listMember(b, "maps", w.Maps, appendMapInfo)
 		b = rawMember(b, "state", w.State)
 		b = stringMember(b, "tag", w.StateTag)
@@ -62,6 +69,10 @@ func AppendContext(b []byte, w *contract.Work) []byte {
 		b = append(listMember(b, "history", t.History, appendRecordedTurn), '}')
 	}
 	return append(b, '}')
+}
+
+func appendVisit(b []byte, v *messages.Visit) []byte {
+	return append(stringMember(appendString(append(b, `{"id":`...), v.Id), "subject", v.Subject), '}')
 }
 
 // openTurn appends the members that live and recorded turns share, and leaves the object open.

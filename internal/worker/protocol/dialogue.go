@@ -61,6 +61,7 @@ type Sent struct {
 	Attempt  uint32
 	size     int  // of its frame
 	hasLimit bool // its frame includes the time limit
+	isTurn   bool // of a durable call
 	Begun    bool
 	Stays    bool // it cannot be taken back
 	recalled bool // it will not begin, and nobody waits for it
@@ -71,6 +72,8 @@ type Sent struct {
 	progress *messages.Progress // from its progress frame
 	setTags  []string           // from its last tags frame
 	cost     *int64             // from its last cost frame
+
+	shareable bool // it has sent frameShareable
 
 	readMap messages.MapReader
 	reading bool // a read of a map has no response yet
@@ -109,7 +112,7 @@ func (d *Dialogue) Send(works ...contract.Work) error {
 	for i := range works[:room] {
 		w := &works[i]
 		stays := d.FewMarks && len(d.sent) == 0 && d.next > 0 // it waits neither for a call nor for the import
-		d.sent = append(d.sent, Sent{Seq: d.next + uint64(i), Call: w.Call, Attempt: w.Attempt, Stays: stays, hasLimit: d.Deadlines && w.TimeLimit > 0,
+		d.sent = append(d.sent, Sent{Seq: d.next + uint64(i), Call: w.Call, Attempt: w.Attempt, Stays: stays, isTurn: w.Kind.Durable(), hasLimit: d.Deadlines && w.TimeLimit > 0,
 			blobs: w.Blobs, inputs: w.Inputs, readMap: w.ReadMap})
 	}
 	n, err := d.Requests(d.sent[first:], works[:room])
@@ -235,6 +238,8 @@ func (d *Dialogue) event(kind byte, body []byte, loaded bool) (contract.Event, e
 		return nil, d.setTags(body)
 	case frameCost:
 		return nil, d.setCost(body)
+	case frameShareable:
+		return nil, d.markShareable(binary.BigEndian.Uint64(body))
 	case frameArtifacts:
 		return nil, d.artifacts(body)
 	case frameReadMap:
@@ -342,7 +347,7 @@ func (d *Dialogue) done(kind byte, body []byte) (contract.Event, error) {
 	d.completing.Store(true)
 	d.mu.Unlock()
 	answer.Call, answer.Attempt, answer.Changes, answer.Progress = first.Call, first.Attempt, first.changes, first.progress
-	answer.SetTags, answer.Cost = first.setTags, first.cost
+	answer.SetTags, answer.Cost, answer.Shareable = first.setTags, first.cost, first.shareable
 	d.addOutputs(answer, first.outputs)
 	d.Completes(answer, first, d.fresh)
 	d.completing.Store(false)

@@ -68,6 +68,8 @@ const (
 
 	frameTags byte = 24 // from the worker: sequence number, and the changes to the call's set tags as JSON
 	frameCost byte = 27 // from the worker: sequence number, and the attempt's real cost (8 bytes)
+
+	frameShareable byte = 28 // from the worker: sequence number of a live read that has not asked for its caller
 )
 
 const (
@@ -328,6 +330,8 @@ func readFrameHeader(r *bufio.Reader) (kind byte, bodySize int, err error) {
 		fits = size >= 1+8
 	case frameTags:
 		fits = size >= 1+8 && size <= 1+8+maxTagChanges
+	case frameShareable:
+		fits = size == 1+8
 	case frameCost:
 		fits = size == 1+8+8
 	case frameAppend:

@@ -35,6 +35,8 @@ func (d *Dialogue) lastProgress(body []byte) error {
 	if i < 0 || !d.sent[i].Begun {
 		return errors.New("internal error: the worker sent a progress report for a call that was not running")
 	}
-	d.sent[i].progress = DecodeProgress(body[8:])
+	if hasDetails := len(body) > 8+reportHeader; hasDetails || d.sent[i].isTurn { // a waiting durable call has no worker to ask
+		d.sent[i].progress = DecodeProgress(body[8:])
+	}
 	return nil
 }

@@ -32,6 +32,7 @@ type attempt struct {
 	parent   *Durable    // of a step
 	written  *changes    // what a method has committed
 	tooEarly atomic.Bool // a method cannot run ahead
+	hasAsked atomic.Bool // its code may know its caller, so a live read cannot be shared
 	overdue  atomic.Bool // it has outlasted its cancellation, so its requests are refused
 	reply    chan []byte // runner.mu guards it
 
@@ -53,6 +54,8 @@ type callContext struct {
 	Kind, Tag, After  string
 	ActorID           string `json:"actor_id"`
 	Subject           string
+	Live              bool
+	Visits            []Visit
 	RunAhead          bool `json:"run_ahead"`
 	SlowLoad          bool `json:"slow_load"`
 	State, Checkpoint raw
@@ -101,8 +104,11 @@ func (a *attempt) finish(response wire.Response) {
 	a.ended = true
 	a.cancel()
 	hello, link := &a.runner.hello, a.runner.link
-	if len(a.progress) > progressHeader {
+	if len(a.progress) > progressHeader || len(a.progress) > 0 && a.context.Turn != nil {
 		link.Buffer(wire.FrameProgress, a.seq(), a.progress)
+	}
+	if a.context.Live && !a.hasAsked.Load() {
+		link.Buffer(wire.FrameShareable, a.seq())
 	}
 	response.Log, response.Traceback = a.log.text(hello.MaxLog), truncate(response.Traceback, hello.MaxTraceback)
 	if link.Respond(a.call.Seq, a.started, response); hello.Together {

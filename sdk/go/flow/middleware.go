@@ -15,6 +15,8 @@ import (
 //
 // An error from a Middleware fails the attempt, and a method then commits nothing. It can replace the
 // error of next, but returning nil does not turn that failure into a success.
+//
+// A Middleware receives the subject, so callers share no live reads of the methods that it wraps.
 type Middleware func(ctx context.Context, call Invocation, next func(context.Context) error) error
 
 // An Invocation describes the code that a [Middleware] wraps. [ThisCall] describes the attempt.
@@ -55,6 +57,9 @@ func callWrapped[In, Out any](a *attempt, code func(context.Context, In) (Out, e
 	next := func(ctx context.Context) (err error) {
 		out, err = code(ctx, in)
 		return err
+	}
+	if a.context.Live && f.has("around") { // it receives the subject
+		a.hasAsked.Store(true)
 	}
 	call := Invocation{Function: f.name, Step: a.context.Step.Name, ActorID: a.context.ActorID, Subject: a.context.Subject, Input: in}
 	for _, m := range slices.Backward(f.middleware) {

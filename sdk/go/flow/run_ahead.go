@@ -31,10 +31,13 @@ func (a *attempt) actorKey() actorKey { return actorKey{classOf(a.call.Function)
 func (a *attempt) ownTag() string { return a.call.ID + "/" + strconv.Itoa(a.call.Attempt) }
 
 // leaveTransaction returns an error if a method's predecessors may not have committed. The method is
-// then repeated after they have. It also refuses the requests of an overdue attempt.
+// then repeated after they have. It also refuses the requests of an overdue attempt and of a live read.
 func (a *attempt) leaveTransaction() error {
 	if a.overdue.Load() {
 		return errEnded
+	}
+	if a.context.Live {
+		return errors.New("flow: a live read can use only its own actor, because other changes would not update its result; copy the data into this actor")
 	}
 	if a.context.After == "" {
 		return nil

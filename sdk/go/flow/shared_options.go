@@ -3,6 +3,7 @@ package flow
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/elasticcode/flow/sdk/go/internal/schema"
@@ -45,6 +46,9 @@ func functionsOf(handlers []Handler) (functions []*function, err error) {
 	for _, f := range functions {
 		f.options, f.inherited = slices.Concat(shared, f.options), len(shared)
 		f.fields, f.middleware, f.isBatch = schema.Fields(f.in), middlewareOf(f), f.has("batch")
+		if f.has("on") && f.in.Kind() != reflect.String {
+			return nil, fmt.Errorf("%s is a hook, so its input must be a string, which receives the subject", f.name)
+		}
 	}
 	return functions, errors.Join(attachLifecycles(functions, lifecycles), attachLimits(functions, limits), attachTopics(functions, topics), attachConversions(functions))
 }

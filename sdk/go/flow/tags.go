@@ -28,6 +28,7 @@ func (a Attempt) Tags() map[string]string {
 	if a.running == nil {
 		return map[string]string{}
 	}
+	a.running.hasAsked.Store(true)
 	a.running.mu.Lock()
 	defer a.running.mu.Unlock()
 	return a.running.tags.all()
@@ -90,6 +91,7 @@ func (a *attempt) changeTag(c tagChange) error {
 	if a == nil {
 		return new(callTags).change(c)
 	}
+	a.hasAsked.Store(true) // a sent tag cannot be changed
 	return a.sendTag(&a.tags, c)
 }
 

@@ -21,6 +21,9 @@ from ._tagging import run_tags as run_tags
 from ._values._registry import register
 from ._values._tags import blob
 from .actors import Actor, actor, readonly
+from .actors import Visit as Visit
+from .actors import on_connect as on_connect
+from .actors import on_disconnect as on_disconnect
 from .call import Call, task, this_call
 from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound, Quarantined, Refused, RemoteError, Retry, TimeLimit, Timeout, Unreachable
 from .errors import Snooze as Snooze
@@ -28,6 +31,7 @@ from .errors import Snooze as Snooze
 if TYPE_CHECKING:
     from ._background._mux import flush
     from ._binding import bind_call as bind_call
+    from ._calls._live import Live as Live
     from ._calls._schedules import Schedule, Schedules
     from ._calls._transactions import OUTBOX_SQL as OUTBOX_SQL
     from ._decoding import decode
@@ -58,6 +62,7 @@ _LATER = {
     for module, names in {
         "_background._mux": "flush",
         "_binding": "bind_call",
+        "_calls._live": "Live",
         "_calls._schedules": "Schedule Schedules",
         "_calls._transactions": "OUTBOX_SQL",
         "_decoding": "decode",

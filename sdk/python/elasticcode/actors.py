@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypedDict, TypeVar, overload
 
 from . import _settings
 from ._settings_table import ACTOR
@@ -85,6 +85,37 @@ def readonly(method: F, /) -> F:
     """
     vars(method)["__readonly__"] = True
     return method
+
+
+def on_connect(method: F, /) -> F:
+    """A decorator for the actor's method that Flow calls with a subject when that subject's first
+    [visit](../guides/live-actors.md) begins.
+    """
+    return _hook(method, "connect")
+
+
+def on_disconnect(method: F, /) -> F:
+    """A decorator for the actor's method that Flow calls once with a subject when that subject's last visit ends."""
+    return _hook(method, "disconnect")
+
+
+def _hook(method: F, event: str) -> F:
+    import inspect  # slow to import
+
+    try:
+        inspect.signature(method).bind("self", "subject")
+    except TypeError:
+        raise TypeError(f"{method.__qualname__} is @on_{event}, so it must be a method that takes the subject, as in def {method.__name__}(self, subject)") from None
+    if vars(method).setdefault("__on__", event) != event:
+        raise TypeError(f"{method.__qualname__} cannot be both @on_connect and @on_disconnect")
+    return method
+
+
+class Visit(TypedDict):
+    """One page's visit to an actor. `id` is its key in the presence that other pages receive."""
+
+    id: str
+    subject: str
 
 
 def full_name(cls: type) -> str:

@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from ._results._events import Event
     from ._settings_table import TaskSettings
     from ._values._files import Blob
+    from .actors import Visit
     from .result import Result
     from .socket import Socket
     from .tree import Tree
@@ -417,12 +418,12 @@ class Call:
         return self._known
 
     @_in_own_call
-    def progress(self, done: int, total: int = 0, message: str = "", data: Any = None) -> None:
+    def progress(self, done: int = 0, total: int = 0, message: str = "", data: Any = None) -> None:
         """Reports the call's progress, which `Result.progress`, `flowcli ls call` and `flowcli workflow show` display.
         Each report replaces the previous one. It takes a few microseconds, so you can call this method in a tight loop.
 
         `data` is a JSON value. `data` and `message` can total at most 4 KiB. If the last report has a message or data,
-        it is stored with the call's outcome.
+        it is stored with the call's outcome. A durable function stores any report when it waits.
         """
         if not (done >= 0 and total >= 0):
             raise Refused(f"progress values must be non-negative numbers, got {done!r} of {total!r}")
@@ -532,6 +533,16 @@ class Call:
         if own is not None and self._is_reused(own) and self._of_constructor:  # a constructor belongs to no one method
             own = _scope.current.get()
         return getattr(own, "subject", "")
+
+    @_in_own_call
+    def visits(self) -> list[Visit]:
+        """In an actor's method, returns the actor's [visits](../guides/live-actors.md), oldest first. A durable method
+        cannot read them.
+        """
+        running = self._of_actor("visits()")
+        if running.durable:
+            raise Refused("a @durable method cannot read visits(), because a replay would see other visits; read them in a plain method")
+        return [{"id": visit["id"], "subject": visit["subject"]} for visit in running.visits]
 
     def _transaction(self) -> Transaction | None:
         return self._context.get(_scope.current) or (_scope.current.get() if self._follows_context() else None)

@@ -96,7 +96,8 @@ class Result(CallHandle, Generic[R]):
         """The call's progress, as `(done, total)`.
 
         A running function sets these numbers with `this_call().progress()`. After the call completes, its last report
-        is kept only if the report included a message or data. Without such a report, a successful call shows `(1, 1)`.
+        is kept only if the report included a message or data, or the function is durable.
+        Without such a report, a successful call shows `(1, 1)`.
 
         For a workflow, `done` is the number of completed steps, and `total` is the number of steps known so far. A map
         counts as one step until its input list is known.

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
 
     from typing_extensions import ParamSpec
 
+    from ._calls._live import Live
     from ._calls._schedules import Schedules
     from ._calls._static_types import E, Rest, T, TakesElement, TakesInput, TakesSeveral
     from ._values._files import Blob
@@ -185,6 +186,16 @@ class Socket(Sockets, Generic[P, R]):
         """Like `read()`, without blocking the event loop."""
         _reads.check(self._options, self._policy)
         return await self._typed(await _reads.aread(*self._request(a, k)))
+
+    def live(self, *a: P.args, **k: P.kwargs) -> Live[R]:
+        """Returns an iterator over the results of an actor's `@readonly` method, which runs again whenever the actor
+        changes. The first result includes every earlier commit. Intermediate and equal ones are skipped.
+        """
+        from ._calls._live import Live  # few programs need it
+
+        _reads.check(self._options, self._policy)
+        request, data, _ = _editions.within(self._enqueue_timeout, self._request, a, k)
+        return Live(request, data, self._typed)
 
     @_sending.checked
     def enqueue(self, *a: P.args, **k: P.kwargs) -> Result[R]:

@@ -32,7 +32,7 @@ from ._calls import _reads
 from ._durable._topics import topic
 from ._renames import as_attributes
 from ._results._events import name_of, outgoing
-from ._testing import _answers, _attempts, _batches, _check, _faults, _messages, _mistakes, _project, _schedules, _signature, _subjects, _turns, _workflows
+from ._testing import _answers, _attempts, _batches, _check, _faults, _messages, _mistakes, _project, _schedules, _signature, _subjects, _turns, _visits, _workflows
 from ._testing._event_loop import shared_loop
 from ._testing._failures import Stalled, refused
 from ._testing._local_calls import Scheduler, kind_of
@@ -105,6 +105,12 @@ class Local(_client.Here):
         finally:
             _subjects.current.reset(previous)
 
+    def visit(self, actor: Actor[Any], subject: str) -> contextlib.AbstractContextManager[str]:
+        """Returns a context manager in which an end user visits an actor. It runs the class's hooks, and yields the
+        visit's ID.
+        """
+        return _visits.visit(self._scheduler, (actor._name, str(actor._id)), subject)
+
     @property
     def dead_letters(self) -> list[RemoteError]:
         """The errors of failed calls that an actor's method or a durable function submitted but did not await, of
@@ -136,6 +142,8 @@ class Local(_client.Here):
             return scheduler.notifications((request["class"], request["actorId"]), request["offset"], wait)
         if method == _client.READ:
             return self._read(request)
+        if method == _client.LIVE:
+            return self._live(request, wait)
         if method == "Actors/Find":
             scheduler.catch_up()
             return scheduler.indexes(request["class"]).find(request, self.edition)
@@ -221,6 +229,18 @@ class Local(_client.Here):
             with self._scheduler.lock:
                 del self._scheduler.calls[call.id]
         return _info(call)
+
+    def _live(self, request: Mapping[str, Any], wait: float) -> dict[str, Any]:
+        read = {name: value for name, value in request.items() if name not in ("cursor", "timeout")}
+        while True:
+            self._scheduler.catch_up()
+            seen = self._scheduler.changes
+            call = self._read({**read, "live": True})
+            error = call.get("error", {})
+            if (cursor := json.dumps([call.get("result"), error.get("type"), error.get("message")])) != request["cursor"]:
+                return {"call": call, "cursor": cursor}
+            if not self._scheduler.await_change(seen, wait, request["socket"]):
+                return {}
 
     def _submit(self, request: Mapping[str, Any]) -> LocalCall:
         if "workflow" in request:

@@ -107,6 +107,7 @@ export interface Methods {
   "Actors/PruneIndexes": { request: PruneIndexesRequest; response: PruneIndexesResponse };
   "Actors/Get": { request: GetActorRequest; response: ActorInfo };
   "Actors/Read": { request: RunRequest; response: CallInfo };
+  "Actors/Live": { request: LiveRequest; response: LiveResponse };
   "Actors/ReadMap": { request: ReadMapRequest; response: MapPage };
   "Actors/Watch": { request: WatchActorRequest; response: WatchActorResponse };
   "Actors/Set": { request: SetActorRequest; response: ActorInfo };
@@ -2623,6 +2624,18 @@ export interface CreateScopedTokenRequest {
   subject?: string;
   lifetime?: string;
   history?: boolean;
+  visit?: boolean;
+  presence?: boolean;
+  metrics?: QueryMetricsRequest;
+}
+
+export interface QueryMetricsRequest {
+  sockets?: string[];
+  since?: string;
+  until?: string;
+  step?: number;
+  busiest?: number;
+  steps?: boolean;
 }
 
 export interface ScopedToken {
@@ -3003,12 +3016,21 @@ export interface ActorInfo {
   maps?: MapInfo[];
   indexValue?: string;
   partition?: number;
+  visits?: Visit[];
 }
 
 export interface MapInfo {
   name?: string;
   entries?: string;
   size?: string;
+}
+
+export interface Visit {
+  id?: string;
+  subject?: string;
+  server?: string;
+  started?: string;
+  hooked?: boolean;
 }
 
 export interface IndexInfo {
@@ -3043,6 +3065,24 @@ export interface PruneIndexesResponse {
 export interface GetActorRequest {
   class?: string;
   actorId?: string;
+}
+
+export interface LiveRequest {
+  socket?: string;
+  data?: string;
+  positional?: string[];
+  named?: Record<string, string>;
+  order?: string[];
+  unset?: string[];
+  runTags?: string[];
+  protectedTags?: string[];
+  cursor?: string;
+  timeout?: string;
+}
+
+export interface LiveResponse {
+  call?: CallInfo;
+  cursor?: string;
 }
 
 export interface ReadMapRequest {
@@ -3228,15 +3268,6 @@ export interface ItemsResponse {
   items?: string[];
   nextOffset?: string;
   ended?: boolean;
-}
-
-export interface QueryMetricsRequest {
-  sockets?: string[];
-  since?: string;
-  until?: string;
-  step?: number;
-  busiest?: number;
-  steps?: boolean;
 }
 
 export interface MetricsReport {

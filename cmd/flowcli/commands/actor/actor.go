@@ -76,7 +76,7 @@ func newActorLs(c *cli.CLI) *cobra.Command {
 func newActorShow(c *cli.CLI) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "show CLASS ID",
-		Short:   "Show an actor's state, maps, queued calls and reminders",
+		Short:   "Show an actor's state, maps, queued calls, reminders and visits",
 		Example: "flowcli actor show shop.Cart ada\nflowcli actor show game.Board weekly --map scores",
 	}
 	storedMap := cmd.Flags().String("map", "", "list the entries of the stored map with this `name`")
@@ -281,7 +281,7 @@ func showActor(c *cli.CLI, class string, a *messages.ActorInfo) error {
 	if _, err := fmt.Fprintln(c.Out, state); err != nil {
 		return err
 	}
-	if err := showMapSizes(c, a.Maps); err != nil || len(a.Reminders) == 0 {
+	if err := cmp.Or(showMapSizes(c, a.Maps), showVisits(c, a.Visits)); err != nil || len(a.Reminders) == 0 {
 		return err
 	}
 	reminders := table.Table{Header: []string{"Method", "Due", "Every", "ID"}}
@@ -310,6 +310,9 @@ func actorDocument(class string, a *messages.ActorInfo) document.Object {
 		{Name: "size", Value: a.Size}, {Name: "tag", Value: document.OrNull(a.Tag)}, {Name: "updated", Value: document.OrNull(view.Clock(a.Updated))},
 		{Name: "expires", Value: document.OrNull(view.Clock(a.Expires))}, {Name: "node", Value: document.OrNull(a.Node)}, {Name: "slot", Value: document.OrNull(a.Slot)},
 		{Name: "mailbox", Value: mailbox}, {Name: "reminders", Value: reminders}, {Name: "maps", Value: mapDocuments(a.Maps)},
+	}
+	if len(a.Visits) > 0 {
+		fields = append(fields, document.Object{{Name: "visits", Value: visitDocuments(a.Visits)}}...)
 	}
 	if a.Partition != 0 {
 		fields = append(fields, document.Object{{Name: "partition", Value: a.Partition}}...)

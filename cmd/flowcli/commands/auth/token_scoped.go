@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
@@ -21,6 +22,7 @@ import (
 type scopeFlags struct {
 	flags   *pflag.FlagSet
 	actor   string
+	metrics string
 	request messages.CreateScopedTokenRequest
 }
 
@@ -30,14 +32,17 @@ func addScopeFlags(flags *pflag.FlagSet) *scopeFlags {
 	flags.StringSliceVar(&s.request.Methods, "methods", nil, "with --actor, comma-separated methods that the token can call")
 	flags.BoolVar(&s.request.Watch, "watch", false, "with --actor, let the token read the actor's notifications")
 	flags.BoolVar(&s.request.History, "history", false, "with --watch, let the token also read earlier notifications")
+	flags.BoolVar(&s.request.Visit, "visit", false, "with --actor, let the holder's subscriptions count as a visit")
+	flags.BoolVar(&s.request.Presence, "presence", false, "with --visit, let the holder set its visit's presence")
+	flags.StringVar(&s.metrics, "metrics", "", `create a scoped token for this query of metrics, as JSON, such as '{"sockets": ["shop.pay"]}'`)
 	flags.StringVar(&s.request.Call, "call", "", "create a scoped token for this call's progress, items and result")
-	flags.StringVar(&s.request.Subject, "subject", "", "ID of the end user who gets the scoped token (required with --methods)")
+	flags.StringVar(&s.request.Subject, "subject", "", "ID of the end user who gets the scoped token (required with --methods and --visit)")
 	return s
 }
 
 // given reports whether any of the flags is present. An empty value must not result in an unscoped token.
 func (s *scopeFlags) given() bool {
-	return slices.ContainsFunc([]string{"actor", "methods", "watch", "history", "call", "subject"}, s.flags.Changed)
+	return slices.ContainsFunc([]string{"actor", "methods", "watch", "history", "visit", "presence", "metrics", "call", "subject"}, s.flags.Changed)
 }
 
 func addScopedToken(c *cli.CLI, cmd *cobra.Command, s *scopeFlags, life time.Duration) (err error) {
@@ -48,7 +53,12 @@ func addScopedToken(c *cli.CLI, cmd *cobra.Command, s *scopeFlags, life time.Dur
 	}
 	m := &s.request
 	m.Class, m.ActorId, _ = strings.Cut(s.actor, "/")
-	if (s.actor == "") == (m.Call == "") || s.actor != "" && m.ActorId == "" {
+	if s.flags.Changed("metrics") {
+		m.Metrics = new(messages.QueryMetricsRequest)
+		if err := protojson.Unmarshal([]byte(s.metrics), m.Metrics); err != nil {
+			return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "--metrics is not a query of metrics: %v", err).WithHint(`write JSON, such as '{"sockets": ["shop.pay"]}'`)
+		}
+	} else if (s.actor == "") == (m.Call == "") || s.actor != "" && m.ActorId == "" {
 		return messages.Errorf(messages.Invalid, cmd.CommandPath(), "", "a scoped token needs either --actor CLASS/ID or --call ID")
 	}
 	if m.Lifetime = life.Milliseconds(); m.Lifetime <= 0 && s.flags.Changed("for") {

@@ -33,7 +33,7 @@ func FindClass(view kv.View, name string) (processor *messages.Object, class str
 		if name[at] != '.' {
 			continue
 		}
-		if o := store.Find(view, messages.Kind_KIND_PROCESSOR, name[:at]); o != nil && slices.Contains(Classes(view, o.Id), name[at+1:]) {
+		if o := store.Find(view, messages.Kind_KIND_PROCESSOR, name[:at]); o != nil && hasClass(view, o, name[at+1:]) {
 			return o, name[at+1:]
 		}
 	}
@@ -48,6 +48,20 @@ func FindClass(view kv.View, name string) (processor *messages.Object, class str
 		}
 	}
 	return nil, ""
+}
+
+// hasClass reports whether Classes includes a name. It reads only the tasks of that class, which are adjacent in the
+// index of names.
+func hasClass(view kv.View, processor *messages.Object, class string) bool {
+	level := store.FeatureLevel(view)
+	if level < messages.LevelConcurrency { // see SocketsNear
+		return slices.Contains(Classes(view, processor.Id), class)
+	}
+	prefix := store.NameKey(messages.Kind_KIND_TASK, processor.Name+"."+class+".")
+	return slices.ContainsFunc(store.KeysBelow(view, prefix), func(method string) bool {
+		task := store.Load(view, messages.Kind_KIND_TASK, store.TaskID(processor.Id, class+"."+method)).GetTask()
+		return !strings.Contains(method, ".") && task.GetKind().Method()
+	})
 }
 
 // IsResultStore reports whether a class holds a Celery application's results. They expire, so an

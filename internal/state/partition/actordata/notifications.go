@@ -1,6 +1,7 @@
 package actordata
 
 import (
+	"bytes"
 	"time"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -40,7 +41,13 @@ func Notify(ctx *apply.Context, id keyed.ID, notifications []string) {
 }
 
 func wakeWatchers(ctx *apply.Context, id keyed.ID) {
-	ctx.Effects = append(ctx.Effects, &messages.Notified{Actor: actor.StateID(ctx.Group, id).Bytes()})
+	stateID := actor.StateID(ctx.Group, id).Bytes()
+	if last := len(ctx.Effects) - 1; last >= 0 {
+		if earlier, ok := ctx.Effects[last].(*messages.Notified); ok && bytes.Equal(earlier.Actor, stateID) {
+			return
+		}
+	}
+	ctx.Effects = append(ctx.Effects, &messages.Notified{Actor: stateID})
 }
 
 // DeleteNotifications makes an actor's notifications unreachable, and sets a timer that deletes them.

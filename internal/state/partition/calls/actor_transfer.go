@@ -3,6 +3,7 @@ package calls
 import (
 	"fmt"
 
+	"github.com/elasticcode/flow/internal/state/partition/actordata"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -79,6 +80,7 @@ func DeleteMovedActor(ctx *apply.Context, id keyed.ID) {
 		Stop(ctx, call.Place{Seq: seq}, "the actor has moved to another shard")
 	}
 	DeleteActor(ctx, id, 0)
+	actordata.DropVisits(ctx, id)
 	setPaused(ctx, id, false)
 }
 

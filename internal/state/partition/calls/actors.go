@@ -38,6 +38,9 @@ func BindClass(ctx *apply.Context, k *socket.Socket) {
 	class.Expire = k.Config.Expire
 	class.Save(ctx.Tx)
 	actor.SetMethod(ctx.Tx, class.Scope, method, k.ID)
+	if k.Config.On != "" && ctx.Partition.Level >= messages.Level080 {
+		actor.SetMethod(ctx.Tx, class.Scope, actor.HookMethod(k.Config.On), k.ID)
+	}
 	k.Class = class.Scope
 }
 
@@ -71,6 +74,7 @@ func saveState(ctx *apply.Context, id keyed.ID, commit string, state actor.State
 		actordata.WriteMaps(ctx, id, writes)
 	}
 	state.Save(ctx.Tx, id)
+	actordata.Changed(ctx, id)
 }
 
 // DeleteActor deletes an actor's state and reminders. running is the seq of the call that asks for it.
@@ -85,6 +89,7 @@ func DeleteActor(ctx *apply.Context, id keyed.ID, running uint64) {
 		actordata.DeleteMaps(ctx, id)
 		actordata.DeleteNotifications(ctx, id)
 		actor.Delete(ctx.Tx, id)
+		actordata.Changed(ctx, id)
 		class.Actors--
 		class.Save(ctx.Tx)
 	}
@@ -205,8 +210,9 @@ func ExpireActor(ctx *apply.Context, t timer.Timer) {
 	class, ok := actor.LoadClass(ctx.Tx, id.Scope)
 	e, key := actor.LoadExpiry(ctx.Tx, id), keyed.Load(ctx.Tx, id)
 	switch {
-	case !ok || class.Expire <= 0 || key.Waiting+key.Permits > 0 || actor.Delayed(ctx.Tx, id) > 0 || len(actor.Reminders(ctx.Tx, id)) > 0:
-		dropExpiry(ctx, id) // the end of an open call restarts the expiry
+	case !ok || class.Expire <= 0 || key.Waiting+key.Permits > 0 || actor.Delayed(ctx.Tx, id) > 0 || len(actor.Reminders(ctx.Tx, id)) > 0,
+		class.HasVisits && actor.HasVisits(ctx.Tx, id):
+		dropExpiry(ctx, id) // the end of an open call or of the last visit restarts the expiry
 	case ctx.Gaps().Due(e.Active, apply.Micros(class.Expire)) > ctx.Now:
 		e.Timer = ctx.Gaps().Due(e.Active, apply.Micros(class.Expire))
 		e.Save(ctx.Tx, id)
@@ -295,6 +301,7 @@ func RemoveClasses(ctx *apply.Context, processor string) {
 func removeClass(ctx *apply.Context, class *actor.Class, processor, name string) {
 	actorindex.ReplaceIndexes(ctx, class, processor, nil)
 	class.Delete(ctx.Tx, processor, name)
+	actordata.AllChanged(ctx)
 	ctx.SetTimer(timer.Timer{At: ctx.Now, Kind: timer.PurgeClass, Target: timer.Seq(uint64(class.Scope))})
 	RulesChanged(ctx, class.Scope, nil)
 }
@@ -308,6 +315,8 @@ func PurgeClass(ctx *apply.Context, t timer.Timer, budget int) int {
 			cancelReminder(ctx, r, 0, "the actor's class was removed")
 		} else if id, ok := actor.ExpiryOf(key); ok {
 			dropExpiry(ctx, id)
+		} else if id, ok := actor.VisitsOf(key); ok {
+			work += actordata.DropVisits(ctx, id)
 		} else if id, ok := actor.StateOf(key); ok {
 			actordata.DeleteMaps(ctx, id)
 			actordata.DeleteNotifications(ctx, id)

@@ -165,6 +165,7 @@ func outcome(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages
 	recordReader(ctx, rec, c)
 	canaries.CountDuration(ctx, k, rec)
 	keepProgress(ctx, rec, c.Progress)
+	rec.Shareable = c.Shareable && ctx.IsLiveRead(rec.Call)
 	refundUnreported(ctx, k, rec, c)
 	warnOfIgnoredCost(ctx, k, rec, c)
 	if rec.Kind.Durable() {

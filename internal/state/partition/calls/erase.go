@@ -5,13 +5,18 @@ import (
 
 	"github.com/elasticcode/flow/internal/state/partition/actordata"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
+	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
 	"github.com/elasticcode/flow/internal/state/partition/state/ratelimit"
+	"github.com/elasticcode/flow/messages"
 )
 
 // EraseActor deletes an actor that no call is using, and leaves no record of its ID.
 func EraseActor(ctx *apply.Context, id keyed.ID) {
+	if actordata.DropVisits(ctx, id) > 0 || ctx.Partition.Level >= messages.Level080 && actor.Exists(ctx.Tx, id) {
+		actor.RecordErasure(ctx.Tx, id, ctx.Now)
+	}
 	actordata.EraseFeed(ctx, id)
 	DeleteActor(ctx, id, 0)
 }

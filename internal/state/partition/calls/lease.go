@@ -154,6 +154,11 @@ func ActorState(view kv.View, rec *call.Record) []byte { return stateOf(view, re
 // addStored adds what earlier attempts have committed to a start.
 func addStored(view kv.View, start *messages.Start, rec *call.Record, state actor.State) {
 	addState(start, rec, state)
+	if rec.Kind.Method() && !rec.Kind.Durable() {
+		if class, ok := actor.LoadClass(view, rec.Scope); ok {
+			start.Visits = class.ShownVisits(view, rec.MailboxKey)
+		}
+	}
 	if start.Function == messages.IndexFunction {
 		actorindex.AddLoadRequest(view, start)
 	}

@@ -96,7 +96,7 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 	if rec.Kind.Durable() {
 		evictEnded(ctx, rec)
 	}
-	if !relayed {
+	if !relayed && !ctx.IsLiveRead(rec.Call) {
 		sinks.Ended(ctx, k, rec, e.Result, e.Output)
 	}
 	if rec.HasOutput {
@@ -113,7 +113,9 @@ func Terminate(ctx *apply.Context, k *socket.Socket, rec *call.Record, state mes
 	for _, id := range rec.Arrivals {
 		ctx.Effects = append(ctx.Effects, &messages.Ended{Call: gate.JoinedCall(id, rec.Call)})
 	}
-	firePlugs(ctx, k, rec, e)
+	if !ctx.IsLiveRead(rec.Call) {
+		firePlugs(ctx, k, rec, e)
+	}
 	if rec.Aborting && reportsWhenStopped(rec) {
 		return // a durable ancestor must not compensate while it still runs; see abortEnded
 	}

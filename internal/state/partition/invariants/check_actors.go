@@ -2,6 +2,7 @@ package invariants
 
 import (
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/state/partition/calls"
@@ -29,6 +30,7 @@ func (c *check) actors() {
 		c.that(actor.Exists(c.view, id) || !slices.Contains(scopes, id.Scope), "actor %v has an expiry without state", id)
 	}
 	c.that(len(withExpiry) == len(c.timersOf(timer.ActorExpiry)), "%d actors have an expiry time, but %d expiry timers are set", len(withExpiry), len(c.timersOf(timer.ActorExpiry)))
+	c.visits(scopes)
 
 	current := map[uint64]bool{}
 	for _, r := range actor.AllReminders(c.view) {
@@ -45,6 +47,24 @@ func (c *check) actors() {
 	}
 	counted := actor.AllDelayed(c.view)
 	c.that(maps.Equal(counted, delayed), "wrong counts of actors' delayed calls: recorded %v, found %v", counted, delayed)
+}
+
+// visits checks that each visit has a class, and that the index has exactly the servers of each actor's visits.
+func (c *check) visits(scopes []uint32) {
+	indexed, listed := map[string][]keyed.ID{}, map[string][]keyed.ID{}
+	for _, server := range actor.VisitingServers(c.view) {
+		indexed[server] = actor.VisitedBy(c.view, server, math.MaxInt)
+	}
+	for _, id := range actor.WithVisits(c.view) {
+		class, ok := actor.LoadClass(c.view, id.Scope)
+		c.that(ok && class.HasVisits || !slices.Contains(scopes, id.Scope) && c.continues(timer.PurgeClass, uint64(id.Scope)), "actor %v has visits of which its class does not know", id)
+		for _, v := range actor.Visits(c.view, id).Visits {
+			if !slices.Contains(listed[v.Server], id) {
+				listed[v.Server] = append(listed[v.Server], id)
+			}
+		}
+	}
+	c.that(maps.EqualFunc(indexed, listed, slices.Equal), "wrong index of visits: recorded %v, found %v", indexed, listed)
 }
 
 // items checks that each call's stored items have no gaps, and that none outlive their call.

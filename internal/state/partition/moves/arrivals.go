@@ -81,7 +81,7 @@ func editTransit(ctx *apply.Context, name move.Name, actorID string, edit func(*
 
 // receiveActor stores an actor, or more of its maps and notifications. Its methods wait until releaseActor.
 func receiveActor(ctx *apply.Context, name move.Name, a *messages.MovedActor) {
-	if isEmpty := len(a.Data.State)+len(a.Data.Reminders)+len(a.Data.Maps) == 0 && !a.Paused && a.Feed.GetCreated() == 0; isEmpty {
+	if isEmpty := len(a.Data.State)+len(a.Data.Reminders)+len(a.Data.Maps)+len(a.Visits) == 0 && !a.Paused && a.Feed.GetCreated() == 0; isEmpty {
 		return
 	}
 	class, ok := actor.FindClass(ctx.Tx, name.Processor, name.Class)
@@ -105,6 +105,7 @@ func receiveActor(ctx *apply.Context, name move.Name, a *messages.MovedActor) {
 			}
 		})
 		calls.RestoreActor(ctx, id, a)
+		actordata.ReceiveVisits(ctx, id, name, a.Visits)
 	}
 	if len(a.Data.Maps) > 0 {
 		maps := storedmap.Load(ctx.Tx, id)

@@ -38,6 +38,7 @@ import (
 const (
 	maxRoundActors = apply.MaxWork
 	maxRoundBytes  = 256 << 10 // of states and map entries in one step
+	visitBytes     = 256       // the most that a visit takes
 )
 
 func wakeDepartures(ctx *apply.Context, name move.Name) {
@@ -302,7 +303,7 @@ func (d *departures) beginRound() bool {
 
 // queueStates queues the next stored actors that leave, and reports whether it has looked at any.
 func (d *departures) queueStates(limit int) bool {
-	actors, _ := actor.IDs(d.ctx.Tx, d.scope, d.Cursor, limit, d.ctx.Cap(maxRoundBytes))
+	actors, _ := actor.IDsToMove(d.ctx.Tx, d.scope, d.Cursor, limit, d.ctx.Cap(maxRoundBytes))
 	for _, actorID := range actors {
 		if d.Cursor = &actorID; d.leaves(actorID) {
 			d.SaveTransit(d.ctx.Tx, d.depart(actorID))
@@ -357,10 +358,11 @@ func (d *departures) freeze(t *move.Transit) (_ *messages.MovedActor, stateSize 
 	return a, stateSize
 }
 
-// addState adds the state to the first message of a frozen actor.
+// addState adds the state and the visits to the first message of a frozen actor.
 func (d *departures) addState(a *messages.MovedActor) {
 	state := actor.Load(d.ctx.Tx, d.id(a.Data.ActorId))
 	a.Data.State, a.Data.Written, a.Tag = state.JSON, state.Updated, state.Tag
+	a.Visits = actor.Visits(d.ctx.Tx, d.id(a.Data.ActorId)).GetVisits()
 }
 
 // sendRound sends the next part of the round's actors.
@@ -373,7 +375,7 @@ func (d *departures) sendRound() {
 			a.Feed = nil
 		} else {
 			d.addState(a)
-			budget -= len(a.Data.State)
+			budget -= len(a.Data.State) + len(a.Visits)*visitBytes
 		}
 		if a.Feed != nil {
 			var size int

@@ -60,7 +60,7 @@ func StateOf(view kv.View, name move.Name, actorID string) State {
 		return Awaited
 	}
 	if scope, ok := name.Scope(view); ok {
-		if id := (keyed.ID{Scope: scope, Name: actorID}); actor.Exists(view, id) || len(actor.Reminders(view, id)) > 0 || keyed.Load(view, id).IsHere() {
+		if id := (keyed.ID{Scope: scope, Name: actorID}); actor.Exists(view, id) || actor.HasVisits(view, id) || len(actor.Reminders(view, id)) > 0 || keyed.Load(view, id).IsHere() {
 			return Here
 		}
 	}

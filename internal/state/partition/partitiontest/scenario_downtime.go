@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/invariants"
@@ -39,6 +40,10 @@ func (s *Scenario) withDowntime(random *rand.Rand) {
 	r.Suspend()
 	fireTimers(r)
 	tolerance := conditions.Tolerance(func(f conditions.Field, want, got any) bool {
+		// The ID of a relayed call depends on when it was received.
+		if f.Is("Call.leader") || f.Is("Call.waiting") && strings.HasPrefix(want.(string), "follows call ") {
+			return true
+		}
 		if f.Is("note", "waiting", "message", "reason") { // these can contain dates
 			return digits.ReplaceAllString(want.(string), "") == digits.ReplaceAllString(got.(string), "")
 		}

@@ -28,6 +28,9 @@ var permanent = []string{
 	"v/",    // a node's ended sessions cannot be revived
 	"B/l/",  // the next backup deletes the expired leases
 	"R/g/",  // gaps in the clock
+	"A/l/",  // the last version of any actor's visits
+	"A/o/",  // a node's old commands cannot revive visits
+	"A/k/",  // at most 65,536 times of erasures, which identify no actor
 }
 
 // checkLeaks deletes everything at the end of the scenario, and at a random step.

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -66,7 +67,7 @@ func (s *Scenario) withTwin(random *rand.Rand) {
 		results := t.Apply(commands...)
 		if global || slices.ContainsFunc(commands, isGlobal) {
 			for j := range results {
-				results[j].Effects = slices.DeleteFunc(results[j].Effects, isTwinEffect)
+				results[j].Effects = slices.DeleteFunc(results[j].Effects, t.ownsEffect)
 			}
 		} else {
 			t.requireUntouched(step, before)
@@ -166,12 +167,14 @@ func (t *twin) rename(f conditions.Field, value any) any {
 	return value
 }
 
-func isTwinEffect(effect proto.Message) bool {
+func (t *twin) ownsEffect(effect proto.Message) bool {
 	switch e := effect.(type) {
 	case interface{ GetSession() string }:
 		return strings.HasPrefix(e.GetSession(), twinPrefix)
 	case *messages.Ended:
 		return strings.HasPrefix(e.Call.Socket, twinPrefix)
+	case *messages.Notified:
+		return len(e.Actor) > 0 && strings.HasPrefix(actor.ProcessorOf(t.State, messages.CallIDFrom(e.Actor)), twinPrefix)
 	}
 	return false
 }

@@ -155,7 +155,7 @@ func (b *builder) stateOf(name string) *messages.ReadState {
 	case messages.HasBlobs(stored.JSON):
 		return &messages.ReadState{Fallback: messages.ReadFallback_FALLBACK_BLOBS}
 	}
-	state := &messages.ReadState{State: stored.JSON, Tag: stored.Tag}
+	state := &messages.ReadState{State: stored.JSON, Tag: stored.Tag, Visits: b.class.ShownVisits(b.view, name)}
 	if b.class.HasMaps {
 		state.Maps = storedmap.Load(b.view, id).Info()
 	}

@@ -84,7 +84,7 @@ def marked_like(old: Any, new: Any) -> Any:
     if not decorated:
         if "__task__" in before:
             new = elasticcode.task(convert="__converts__" in before and "__webhook__" not in before, **old.__task__)(new)
-        vars(new).update({mark: before[mark] for mark in ("__durable__", "__readonly__", "__binary__") if mark in before})
+        vars(new).update({mark: before[mark] for mark in ("__durable__", "__readonly__", "__binary__", "__on__") if mark in before})
     elif "name" in before.get("__task__", ()):
         new = elasticcode.task(name=old.__task__["name"])(new)  # the socket keeps its name
     return new

@@ -49,6 +49,8 @@ def check_async(name: str, function: Callable[..., Any]) -> None:
 def settings_of(cls: type, method: Callable[..., Any]) -> dict[str, Any]:
     """Returns the settings of a method's socket. The method's own override those of its class."""
     own = {name: value for name, value in getattr(method, "__task__", {}).items() if name != "name" and value is not None}
+    if event := getattr(method, "__on__", None):
+        own["on"] = event
     return {**{name: value for name, value in vars(cls).get("__actor_settings__", {}).items() if name != "names"}, **own}
 
 

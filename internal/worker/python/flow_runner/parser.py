@@ -23,6 +23,7 @@ FUNCTION = (ast.FunctionDef, ast.AsyncFunctionDef)
 MUTABLE = (ast.List, ast.Dict, ast.Set, ast.ListComp, ast.DictComp, ast.SetComp)
 MUTABLE_TYPES = ("list", "dict", "set", "bytearray", "defaultdict", "deque", "Counter", "OrderedDict")
 HOOKS = ("on_start", "around_call")
+VISIT_HOOKS = ("on_connect", "on_disconnect")
 INDEXES = ("index", "unique")
 PLAIN_BASES = ("object", "ABC", "Generic", "Protocol", "BaseModel")  # they have no methods that get sockets
 JSON_TYPES = {"bool": "boolean", "int": "integer", "float": "number", "str": "string", "list": "array", "dict": "object"}
@@ -224,7 +225,7 @@ class Declarations:
         self.has_topics = "Topic" in text and any(is_package_name(node, "Topic") for node in ast.walk(tree))
         self.names = {}  # the package's names, by their spelling in this module
         for node in ast.walk(tree) if "elasticcode" in text else ():
-            for name in ("task", "durable", "actor", "readonly", "webhook", "subscribe", *HOOKS, *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
+            for name in ("task", "durable", "actor", "readonly", "webhook", "subscribe", *HOOKS, *VISIT_HOOKS, *BLOB_TYPES) if isinstance(node, (ast.Import, ast.ImportFrom)) else ():
                 for alias in node.names:
                     if isinstance(node, ast.Import):
                         if alias.name == "elasticcode" or alias.name.startswith("elasticcode.") and not alias.asname:
@@ -282,6 +283,7 @@ class Declarations:
             "parameters": takes,
             "settings": self.settings((inherited or []) + used.get("task", []) + used.get("durable", []) + others),
         }
+        entry["settings"] += [{"name": "on", "value": each[len("on_") :]} for each in VISIT_HOOKS if each in used]
         if self.has_limits and ("durable" in used or any(setting["name"] == "shared_limit" for setting in entry["settings"])):
             entry["settings"].append({"name": "limits", "value": "Limit(…)", "unread": True})  # a worker reports the declarations
         if "subscribe" in used:

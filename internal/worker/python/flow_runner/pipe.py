@@ -23,7 +23,7 @@ OVERDUE, ALIVE, OUTPUT = 6, 18, 19  # for pooled workers; the first is from the 
 READ_MAP = MAP_PAGE = 20
 WARNING = 21  # it has the layout of OUTPUT
 TAGS = 24
-COST = 27
+COST, SHAREABLE = 27, 28
 OK, EXCEPTION, INTERRUPTED, BAD_RESULT, TREE = 1, 2, 5, 6, 100
 SUSPENDED, STALLED, CANCELLED, MISS = 7, 8, 9, 101  # for turns
 NOTHING = (b"",) * 5  # the texts of a done frame after the result and the log
@@ -36,6 +36,7 @@ DONE_FRAME = struct.Struct(">IB?QqqBIIIIIII")  # the same, outcome, and the leng
 CHANGES_FRAME = struct.Struct(">IBQ")  # seq; JSON follows
 TAGS_FRAME = struct.Struct(">IBQ")  # seq; JSON follows
 COST_FRAME = struct.Struct(">IBQQ")  # seq, cost
+SHAREABLE_FRAME = struct.Struct(">IBQ")  # seq
 MAP_FRAME = struct.Struct(">IBQ")  # seq; the JSON of a read or a page follows
 PROGRESS_FRAME = struct.Struct(">IBQ")  # seq; the report follows
 APPEND_FRAME = struct.Struct(">IBQ?I")  # seq, whether the runner waits, length of the checkpoint; that and the item follow
@@ -70,8 +71,8 @@ def write_all(fd: int, data: bytes) -> None:
 
 
 def progress_frame(seq: int, report: bytes) -> bytes:
-    """Returns the frame that stores a call's last report, or b"" if the report has only numbers."""
-    return PROGRESS_FRAME.pack(PROGRESS_FRAME.size - 4 + len(report), PROGRESS, seq) + report if len(report) > REPORT.size else b""
+    """Returns the frame that stores a call's last report."""
+    return PROGRESS_FRAME.pack(PROGRESS_FRAME.size - 4 + len(report), PROGRESS, seq) + report
 
 
 def receive(data: bytes) -> bytes:

@@ -40,6 +40,8 @@ const (
 	FrameRead     = 20
 	FrameTags     = 24
 	FrameCost     = 27
+
+	FrameShareable = 28
 )
 
 // An Outcome says how an attempt has ended.

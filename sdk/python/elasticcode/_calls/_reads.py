@@ -27,6 +27,8 @@ def check(options: Mapping[str, Any], policy: Mapping[str, Any]) -> None:
     """Raises if the running code may not read, or if a socket has an option that needs a stored call."""
     if (running := _scope.current.get()) is not None and running.durable:
         raise Refused("a @durable function cannot read an actor; call read() in a step, or use `await method.submit(…)`")
+    if running is not None and getattr(running, "live", None):
+        running.before_request()
     if given := [name for name, value in options.items() if value and name != "tracking"] + list(policy):
         raise _invalid(f"a read cannot have the option {given[0].replace('notBefore', 'at')}, because it is not stored; remove the option, or use run()")
 

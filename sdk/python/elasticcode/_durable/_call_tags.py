@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from ._scope import current
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -12,6 +14,19 @@ if TYPE_CHECKING:
 MEMBERS = ("tags", "run_tags", "protected_tags")  # of a call's context
 
 
+class LiveRun:
+    """One run of a method for a live read. Other callers can get its result unless it has asked for its own."""
+
+    has_asked = False
+
+
+def note_question(run: LiveRun | None) -> None:
+    """Records that code asks for the caller of a run. It may use an object that an earlier run has left."""
+    for each in (run, getattr(current.get(), "live", None)):
+        if each is not None:
+            each.has_asked = True
+
+
 class CallTags:
     sends: Sends | None = None  # of an attempt, once it needs them
 
@@ -20,12 +35,23 @@ class CallTags:
 
         store_cost does the same for the real cost, which has the same owner as the tags. A turn has none.
         """
-        self.run: Mapping[str, str] = context.get("run_tags", {})
-        self.sent: Mapping[str, str] = {**self.run, **context.get("tags", {})}
+        self._run: Mapping[str, str] = context.get("run_tags", {})
+        self._sent: Mapping[str, str] = {**self._run, **context.get("tags", {})}
+        self._live: LiveRun | None = context.get("live")
         self.protected: list[str] = context.get("protected_tags", [])  # only the node interprets them
         self.own: dict[str, str] = {}  # those that the code has set
         self.changes: dict[str, str | None] = {}  # of this attempt or turn; None removes a tag
         self.store, self.store_cost = store, store_cost
+
+    @property
+    def run(self) -> Mapping[str, str]:
+        note_question(self._live)
+        return self._run
+
+    @property
+    def sent(self) -> Mapping[str, str]:
+        note_question(self._live)
+        return self._sent
 
 
 def entries(changes: Mapping[str, str | None]) -> list[str]:

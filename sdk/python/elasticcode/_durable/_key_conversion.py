@@ -62,7 +62,8 @@ class _Outcome:
 
     def __enter__(self) -> Transaction:
         first = self._first
-        second = self._second = Transaction(first.actor, first.actor_id, first.subject)
+        second = self._second = Transaction(first.actor, first.actor_id, first._subject)
+        second.visits, second.live = first.visits, first.live
         second.commits_answers, second.separate_keys = first.commits_answers, self._lost
         current.set(second)
         return second

@@ -9,13 +9,14 @@ from .. import _worker
 from .._values._rejection import Rejected as Rejected
 from .._values._writer import reusable_encoder
 from ._activation import Activation as Activation
+from ._call_tags import LiveRun, note_question
 from ._stored_names import stored_name
 from ._warnings import report_loss
 from ._writes import Writes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Mapping, Sequence
     from types import ModuleType
     from typing import Any, Callable
 
@@ -89,7 +90,9 @@ class Transaction:
     level = 15
     publishes = True  # submit() accepts the kind "publish"
     commits_answers = False  # otherwise a method sends its answers immediately
-    is_ahead = False  # the method may have started from an uncommitted state
+    is_ahead = False  # the method must call before_request, because it may have started from an uncommitted state, or is live
+    live: LiveRun | None = None
+    visits: Sequence[Mapping[str, str]] = ()
     postponed = False
     follows_jobs = False  # see _pool_jobs
     refusal: Exception | None = None  # fails the method, because a job or a task that nothing awaits can hide the error
@@ -99,13 +102,21 @@ class Transaction:
     separate_keys: Keys | None = None  # in a second run; see _key_conversion
 
     def __init__(self, actor: type | None, actor_id: str, subject: str = "") -> None:
-        self.actor, self.actor_id, self.subject = actor, actor_id, subject
+        self.actor, self.actor_id, self._subject = actor, actor_id, subject
         self.requests: list[Request] = []
         self.reminders: dict[str, dict[str, Any]] = {}
         self.writes: Writes | None = None  # once the actor is constructed
         self.deleted = False
         self.constructing = False
         self.ended = False  # the method has returned, though tasks that it started may still run
+
+    @property
+    def subject(self) -> str:
+        note_question(self.live)
+        return self._subject
+
+    def begin_live(self, run: LiveRun) -> None:
+        self.live, self.is_ahead = run, True
 
     def submit(self, fields: dict[str, Any], args: str, tree: str = "") -> Request:
         _worker.check_owner("submits a call")
@@ -153,6 +164,8 @@ class Transaction:
 
     def before_request(self) -> None:
         """Is called before a request to Flow that is not part of the transaction."""
+        if self.live is not None:
+            raise Rejected("a live read can use only its own actor, because other changes would not update its result; copy the data into this actor", "read_only")
         if self.is_ahead and not self.ended:
             self.postponed = True  # in case the method catches the exception
             raise Postponed

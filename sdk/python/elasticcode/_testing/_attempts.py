@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from typing import Any, Callable, TypeVar
 
 from .._durable import _pool_jobs, _scope
-from .._durable._call_tags import CallTags
+from .._durable._call_tags import CallTags, LiveRun
 from .._durable._draft import Draft
 from .._durable._key_conversion import keeping_entries
 from .._durable._snoozes import snooze_in
@@ -158,7 +158,9 @@ def run_method(scheduler: Scheduler, call: LocalCall) -> None:
     key, method = call.key, call.function
     assert key is not None
     transaction, state, cached = Transaction(method.cls, key[1], subject_of(call.request)), scheduler.states.get(key), scheduler.activations.pop(key, None)
-    transaction.commits_answers = not is_readonly(method)
+    transaction.commits_answers, transaction.visits = not is_readonly(method), scheduler.visits.get(key, ())
+    if call.request.get("live"):
+        transaction.begin_live(LiveRun())
     if not is_readonly(method):
         _pool_jobs.follow(transaction)
     maps = scheduler.maps[key]

@@ -79,6 +79,9 @@ class Scheduler:
         self.maps: defaultdict[ActorKey, Maps] = defaultdict(Maps)
         self._feeds: defaultdict[ActorKey, Feed] = defaultdict(Feed)
         self.activations: dict[ActorKey, Activation] = {}
+        self.visits: dict[ActorKey, list[dict[str, str]]] = {}  # a change replaces the list
+        self._visit_numbers = count(1)
+        self.changes = 0  # counts the changes of all actors
         self.dead_letters: list[RemoteError] = []
         self.lock = threading.Condition(threading.Lock())
         self._order = count()
@@ -138,6 +141,49 @@ class Scheduler:
                 else:
                     break
             raise Refused(f"watch() would wait forever, because no call is left that could make {key[0]} {key[1]} notify; read only as many values as you expect")
+
+    def await_change(self, seen: int, wait: float, socket: str) -> bool:
+        """Waits until an actor has changed, as notifications() does. Reports False if the time has run out."""
+        with self.lock:
+            if threading.current_thread() is not threading.main_thread():
+                return self.lock.wait_for(lambda: self.changes != seen, wait)
+            for _ in range(_MAX_TIMERS):
+                self._drain(len(self._running), late=True)
+                if self.changes != seen:
+                    return True
+                if any(other.thread != threading.get_ident() for other in self._running):
+                    self.lock.wait()
+                elif self._timers:
+                    self._fire()
+                else:
+                    break
+            raise Refused(f"live() would wait forever, because no call is left that could change the result of {socket}; read only as many values as you expect")
+
+    def _note_change(self) -> None:
+        self.changes += 1
+        self.lock.notify_all()
+
+    def begin_visit(self, key: ActorKey, subject: str) -> tuple[dict[str, str], bool]:
+        """Returns a new visit, and whether it is the subject's first."""
+        with self.lock:
+            others, visit = self.visits.get(key, []), {"id": f"visit-{next(self._visit_numbers)}", "subject": subject}
+            self.visits[key] = [*others, visit]
+            self._note_change()
+            return visit, all(other["subject"] != subject for other in others)
+
+    def end_visit(self, key: ActorKey, visit: dict[str, str]) -> bool:
+        """Reports whether the visit was its subject's last."""
+        with self.lock:
+            others = self.visits[key] = [other for other in self.visits[key] if other is not visit]
+            self._note_change()
+            return all(other["subject"] != visit["subject"] for other in others)
+
+    def submit_hook(self, request: Json) -> None:
+        """Runs a call that nobody awaits, so its failure is a dead letter."""
+        call = self.submit(request)
+        self.catch_up(retries=True)
+        with self.lock:
+            self.bury(call)
 
     def advance(self, micros: int) -> None:
         with self.lock:
@@ -623,6 +669,8 @@ class Scheduler:
     def commit(self, call: LocalCall, changes: Json) -> None:
         """Applies a method's changes to its actor."""
         assert call.key is not None
+        if changes.keys() & {"state", "maps", "delete_state"}:
+            self._note_change()
         if changes.get("delete_state"):
             self.states.pop(call.key, None)
             self.maps.pop(call.key, None)

@@ -21,7 +21,16 @@ def with_subject(request: Mapping[str, Any], functions: Mapping[str, object]) ->
     """Adds the current subject to a method's call, if the test itself sends it."""
     if not current.get() or _local.get() is not None or not isinstance(functions.get(request.get("socket", "")), Method):
         return request
-    return {**request, "tags": [*request.get("tags", ()), _SCOPED_TAG, _SUBJECT_TAG + current.get()]}
+    return {**request, "tags": [*request.get("tags", ()), *tags_of(current.get())]}
+
+
+def tags_of(subject: str) -> list[str]:
+    return [_SCOPED_TAG, _SUBJECT_TAG + subject]
+
+
+def hook_event(function: object) -> str:
+    """Returns "connect" or "disconnect" for a hook, and "" for any other function."""
+    return getattr(function.function, "__on__", "") if isinstance(function, Method) else ""
 
 
 def subject_of(request: Mapping[str, Any]) -> str:
@@ -36,15 +45,24 @@ def create_token(request: Mapping[str, Any], functions: Mapping[str, object]) ->
         raise Refused("the lifetime must be positive, and at most one day")
     if size > _MAX_SUBJECT:
         raise Refused(f"the subject is too long: {size} bytes (limit {_MAX_SUBJECT})")
-    if "call" in request and (methods or request["watch"]):
+    is_for_actor = "class" in request or methods or request["watch"] or request.get("visit")
+    if "metrics" in request and (is_for_actor or "call" in request):
+        raise Refused("a token for metrics cannot have an actor or a call")
+    if request.get("presence") and not request.get("visit"):
+        raise Refused("presence needs visit")
+    if request.get("visit") and not size:
+        raise Refused("a token with visit needs a subject")
+    if "call" in request and is_for_actor:
         raise Refused("a token for a call cannot have an actor, methods or watch")
     if request.get("history") and not request["watch"]:
         raise Refused("history needs watch")
-    if "call" not in request and not methods and not request["watch"]:
+    if "class" in request and not methods and not request["watch"] and not request.get("visit"):
         raise Refused("the token would allow nothing; specify methods, watch or both")
     if methods and not size:
         raise Refused("a token with methods needs a subject")
     for method in methods:
         if (name := f"{request['class']}.{method}") not in functions:
             raise NotFound(f"the method {name} does not exist")
+        if hook_event(functions[name]):
+            raise Refused(f"the method {name} is a hook, which only Flow calls; remove it from the methods, and specify visit")
     return {"token": "flow_scoped_local"}

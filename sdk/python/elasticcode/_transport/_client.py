@@ -41,9 +41,10 @@ LOST_SHARD = ("SHARD_LOST", KEY_IN_LOST_SHARD)
 _REQUIRED = {"Tasks/Run": "id", "Tasks/Submit": "id", "Tasks/SubmitBatch": "first", "Tasks/Send": "results", "Workflows/Rerun": "id", "Tasks/Result": "state"}
 _CREATES_CALLS = frozenset(_REQUIRED) - {"Tasks/Result"}
 READ = "Actors/Read"
+LIVE = "Actors/Live"
 _REQUIRED[READ] = "id"
 # The waits that have no timeout of the user's. The callers of Tasks/Result handle a node's timeout themselves.
-_POLLS = ("Generators/Items", "Workflows/Members", "Actors/Watch")
+_POLLS = ("Generators/Items", "Workflows/Members", "Actors/Watch", LIVE)
 
 _encode = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), check_circular=False).encode
 

@@ -9,8 +9,13 @@
 //	A/f/ ID                       Feed
 //	A/i/ scope(4)                 the class's list of Index
 //	A/j/ index(4) value actor     an Entry of an index; empty, except for the note of a Mark
+//	A/k/ hash(2)                  when an actor with that short hash was last erased
+//	A/l/                          the version of the visits of all actors that have none
+//	A/o/ node                     Sender
 //	A/r/ ID method                Reminder
 //	A/s/ ID                       State
+//	A/t/ ID                       messages.ActorVisits
+//	A/u/ length server ID         empty: the server has a visit to the actor
 //	A/v/ seq(8)                   a snapshot: the State that a running read-only call uses
 //	A/w/ length processor method  Absence
 //	A/x/ ID                       Expiry; only in a class whose state expires
@@ -44,6 +49,8 @@ type Class struct {
 	LoadTime int64 // milliseconds that the constructor last took; 0 unless that exceeds messages.SlowLoad
 	HasMaps  bool  // an actor has written a stored map; otherwise no call needs to look for one
 
+	HasVisits bool // an actor has had a visit; otherwise no call needs to look for one
+
 	hasIndexes bool   // otherwise no write needs to look for them
 	readers    []byte // see AddReader
 }
@@ -52,6 +59,7 @@ type Class struct {
 const (
 	flagMaps = 1 << iota
 	flagIndexes
+	flagVisits
 )
 
 func nameKey(processor, class string) []byte {
@@ -84,7 +92,7 @@ func LoadClass(view kv.View, scope uint32) (*Class, bool) {
 	}
 	if r.More() {
 		flags := r.Uint()
-		c.HasMaps, c.hasIndexes = flags&flagMaps != 0, flags&flagIndexes != 0
+		c.HasMaps, c.hasIndexes, c.HasVisits = flags&flagMaps != 0, flags&flagIndexes != 0, flags&flagVisits != 0
 	}
 	c.readers = bytes.Clone(r.Rest)
 	return c, true
@@ -114,6 +122,9 @@ func (c *Class) Save(tx kv.Tx) {
 	}
 	if c.hasIndexes {
 		flags |= flagIndexes
+	}
+	if c.HasVisits {
+		flags |= flagVisits
 	}
 	if c.LoadTime > 0 || flags != 0 {
 		b = binary.AppendVarint(b, c.LoadTime)
@@ -145,6 +156,9 @@ func Method(view kv.View, scope uint32, method string) string {
 	return string(value)
 }
 
+// HookMethod returns the name under which SetMethod records a class's hook. No method can have it.
+func HookMethod(event string) string { return "." + event }
+
 // AnyMethod returns the socket ID of one of a class's methods, or "" if it has none.
 func AnyMethod(view kv.View, scope uint32) string {
 	all := scoped(methods, scope)
@@ -154,10 +168,10 @@ func AnyMethod(view kv.View, scope uint32) string {
 	return ""
 }
 
-// Remains returns up to limit store keys of a class's methods, reminders, states and expiries,
+// Remains returns up to limit store keys of a class's methods, reminders, states, visits and expiries,
 // from the store key from on.
 func Remains(view kv.View, scope uint32, from []byte, limit int) (keys [][]byte) {
-	for _, prefix := range [...]string{methods, reminders, states, expiries} { // in store order
+	for _, prefix := range [...]string{methods, reminders, states, visits, expiries} { // in store order
 		start := scoped(prefix, scope)
 		end := kv.PrefixEnd(start)
 		if bytes.Compare(from, end) >= 0 {

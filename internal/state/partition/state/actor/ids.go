@@ -11,9 +11,18 @@ import (
 // IDs returns the next actors of a class that have state or reminders, in store order. See keyed.Scan for
 // after. It stops at limit states or budget bytes, and likewise for reminders, and then sets more.
 func IDs(view kv.View, scope uint32, after *string, limit, budget int) (ids []string, more bool) {
+	return scanIDs(view, scope, after, limit, budget, states, reminders)
+}
+
+// IDsToMove is like IDs, but includes the actors that have only visits.
+func IDsToMove(view kv.View, scope uint32, after *string, limit, budget int) (ids []string, more bool) {
+	return scanIDs(view, scope, after, limit, budget, states, reminders, visits)
+}
+
+func scanIDs(view kv.View, scope uint32, after *string, limit, budget int, prefixes ...string) (ids []string, more bool) {
 	var keys [][]byte
 	var last []byte // of a scan that stopped early
-	for _, prefix := range [...]string{states, reminders} {
+	for _, prefix := range prefixes {
 		count, size := 0, 0
 		for id, value := range keyed.Scan(view, prefix, scope, after) {
 			key := id.StoreKey("")

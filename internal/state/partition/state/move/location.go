@@ -53,7 +53,7 @@ func Elsewhere(view kv.View, name Name, actorID string, writes, formerLacks bool
 	}
 	t, here, owner, former := c.Transit(view, actorID), c.Here, c.Owner(actorID), c.FormerOwner(actorID)
 	scope, hasClass := name.Scope(view)
-	exists := hasClass && HasState(view, keyed.ID{Scope: scope, Name: actorID})
+	exists := hasClass && (HasState(view, keyed.ID{Scope: scope, Name: actorID}) || actor.HasVisits(view, keyed.ID{Scope: scope, Name: actorID}))
 	// A late request from the new owner can queue an actor that has already left.
 	isLeaving := t.Leaves != 0 && (exists || hasClass && keyed.Load(view, keyed.ID{Scope: scope, Name: actorID}).IsHere())
 	mayBeAtFormer := owner == here && former != here && c.Unfinished&Bit(former) != 0 && !exists
