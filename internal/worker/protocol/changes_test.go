@@ -150,7 +150,7 @@ func TestMalformedChangesAndItemsEndTheWorker(t *testing.T) {
 		"state that is not JSON":      frameOf(frameChanges, firstCall, `{"state":{"n"}}`),
 		"changes twice":               slices.Concat(changes, changes),
 		"changes of another call":     frameOf(frameChanges, "12345678", `{}`),
-		"unknown request":             frameOf(frameChanges, firstCall, `{"requests": [{"kind": "publish"}]}`),
+		"unknown request":             frameOf(frameChanges, firstCall, `{"requests": [{"kind": "teleport"}]}`),
 		"no named arguments":          frameOf(frameChanges, firstCall, `{"requests": [{"kind": "call", "args": [1]}]}`),
 		"truncated checkpoint":        frameOf(frameAppend, firstCall, "\x00\x00\x00\x00\x09", "7"),
 		"item that is not JSON":       frameOf(frameAppend, firstCall, "\x00\x00\x00\x00\x00", "{"),
