@@ -72,7 +72,8 @@ func Advance(c Context) {
 }
 
 // bind sends each topic what has changed of a processor's subscriptions, and saves the record. A new binding
-// waits until no delivery can overtake the configuration of its socket.
+// waits until no delivery can overtake the configuration of its socket, unless it replaces a deleted subscriber,
+// whose messages would become dead letters meanwhile.
 func bind(c Context, processor string, r *messages.StoredBindings) {
 	sent, wanted := byTopic(r.Topics), wantedBindings(c, processor)
 	ids := slices.Concat(slices.Sorted(maps.Keys(sent)), slices.Sorted(maps.Keys(wanted)))
@@ -82,7 +83,11 @@ func bind(c Context, processor string, r *messages.StoredBindings) {
 	for _, id := range slices.Compact(ids) {
 		to, change := partitionOf(store.Load(c, messages.Kind_KIND_QUEUE, id)), difference(id, sent[id], wanted[id])
 		mayOvertake := slices.ContainsFunc(pending, func(d *messages.Deliveries) bool { return d.To != uint32(to) })
-		if len(change.Bound) > 0 && !mayOvertake || len(change.Bound) == 0 && len(change.Unbound) > 0 {
+		prunes := slices.ContainsFunc(change.Unbound, func(socket string) bool {
+			o := store.Load(c, messages.Kind_KIND_SOCKET, socket)
+			return o == nil || o.Status == store.Deleting
+		})
+		if len(change.Bound) > 0 && (!mayOvertake || prunes) || len(change.Bound) == 0 && len(change.Unbound) > 0 {
 			sent[id] = wanted[id]
 			if seq := c.Send(to, change); r.Holds {
 				r.Awaited = append(r.Awaited, &messages.Deliveries{To: uint32(to), Seq: seq})

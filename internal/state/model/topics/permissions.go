@@ -25,7 +25,7 @@ const (
 func deployerKey(processor string) []byte { return store.Path(deployersPrefix, processor) }
 
 // RecordDeployer notes who has changed a processor's code or variables. before is nil for a new processor. The
-// same user's later changes replace the token, but another user's restart approves nothing.
+// same user's later changes replace the token, but an administrator's restart or new variable approves nothing.
 func RecordDeployer(c apply.Context, before, o *messages.Object, by *messages.By) {
 	if !Enabled(c) {
 		return
@@ -34,7 +34,8 @@ func RecordDeployer(c apply.Context, before, o *messages.Object, by *messages.By
 		by = c.Batch().By
 	}
 	old, p := before.GetProcessor(), o.GetProcessor()
-	changed := before == nil || !deployed.SameCode(deployed.CodeOf(old), deployed.CodeOf(p)) || !slices.Equal(old.Env, p.Env)
+	isPending := old.GetServing() != nil || before.GetStatus() == store.Failed // its manifest may have been refused
+	changed := before == nil || !deployed.SameCode(deployed.CodeOf(old), deployed.CodeOf(p)) || !slices.Equal(old.Env, p.Env) && (by.GetLimited() || !isPending)
 	switch last := store.ReadRecord(c, deployerKey(o.Id), new(messages.Deployer)); {
 	case !changed && last.User != by.GetUser():
 	case by.GetLimited():

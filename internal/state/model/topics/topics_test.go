@@ -105,6 +105,9 @@ func TestADeploymentNeedsThePermissionsOfItsUser(t *testing.T) {
 	}
 	deploy("c2", "a.f!")
 	w.Mentions("the processor's message", w.Processor("shop").Message, "to subscribe to topic news, joe needs the permission READ_SOCKET")
+	w.Set("shop", &messages.Processor{Env: []string{"A=1"}}, "processor.env") // by an administrator
+	w.ReportsApp(manifest(w, "a.f!"))
+	w.Equal("the subscribers after another user's change", len(topics.Subscribers(w.State, "news")), 0)
 
 	grant("ADD_QUEUE news", "READ_SOCKET news")
 	deploy("c3", "a.f!")

@@ -108,6 +108,11 @@ func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited
 			WithHint("combine small arguments into one large argument, which is not copied for each socket")
 	}
 	q, size := ctx.MustSocket(m.Queue), call.Size(m.Arguments)
+	if total := size * uint64(len(takers)); isTopic && total > maxDelivered {
+		return nil, nil, messages.Errorf(messages.Invalid, opPublish, "topic "+config.Name,
+			"the message is too large for %d subscribers: %d bytes in total (limit %d)", len(takers), total, maxDelivered).
+			WithHint("send the data as a file or a blob")
+	}
 	if !limited {
 		return q, takers, nil
 	}

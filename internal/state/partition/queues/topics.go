@@ -15,6 +15,9 @@ import (
 
 // This file has the rules of topics that other queues do not have.
 
+// maxDelivered limits a message's size times its subscribers, because one command may parse it for each of their keys.
+const maxDelivered = 16 * messages.MaxFanOut
+
 // Reasons why a topic's message became a dead letter. They are stored, unlike the texts of rejections.
 const (
 	reasonUnmatched = "no subscriber matches the message"
