@@ -13,7 +13,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/client"
-	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
 )
@@ -38,12 +37,12 @@ func (s *scriptedShard) store(m *messages.RunRequest) error {
 	return err
 }
 
-func (s *scriptedShard) Submit(ctx context.Context, r *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error) {
+func (s *scriptedShard) Submit(_ context.Context, r *connect.Request[messages.RunRequest]) (*connect.Response[messages.SubmitResponse], error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.store(r.Msg); err != nil {
 		refusal := connect.NewError(connect.CodeUnavailable, err)
-		detail, _ := connect.NewErrorDetail(rpc.InfoOf(ctx, err)) // the message is valid
+		detail, _ := connect.NewErrorDetail(messages.InfoOf(err)) // the message is valid
 		refusal.AddDetail(detail)
 		return nil, refusal
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/shard"
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -359,6 +360,36 @@ func TestPresenceReachesOtherVisitorsWithoutTheLog(t *testing.T) {
 	_ = ada.conn.CloseNow()
 	bob.await(`{"id":2,"value":{"far":7}}`)
 	bob.neverGot("unlisted")
+}
+
+func TestAPresenceEndsWithItsPermission(t *testing.T) {
+	s := newGame(t)
+	ada, bob := s.open(s.token("ada", visits)), s.open(s.token("bob", visits))
+	ada.send(`{"op": "presence", "handle": 1, "id": 1}`)
+	id := member(ada.await(`"visit"`), "visit")
+	ada.send(`{"op": "setPresence", "handle": 1, "value": 7}`)
+	bob.send(`{"op": "presence", "handle": 1, "id": 2}`)
+	bob.await(fmt.Sprintf(`%q:7`, id))
+	ada.renew(s.token("ada", `, "visit": true`))
+	bob.await(fmt.Sprintf(`%q:null`, id))
+}
+
+func TestAViewFollowsAnActorWithoutStateToItsNewShard(t *testing.T) {
+	conditions.Skip(t, conditions.CannotHaveShards, conditions.Sharded)
+	s := newGame(t)
+	var pages []*webPage
+	for i := range 8 { // some of them change their owner
+		request := fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "methods": ["view"]}`, i)
+		p := s.open(member(s.answers(tokenOf("right"), "Access/CreateScopedToken", request, 200, "flow_scoped_"), "token")).view(1, "view")
+		p.await(`{"id":1`)
+		pages = append(pages, p)
+	}
+	s.Must(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "game", Fields: []string{"processor.shards"},
+		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Shards: 2}}}})
+	for i, p := range pages {
+		s.answers(tokenOf("admin"), "Actors/Set", fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "state": "{\"n\":1}"}`, i), 200, "")
+		p.await(`"value":{"n":1}`)
+	}
 }
 
 func TestLosingAccessEndsSubscriptionsAndVisits(t *testing.T) {

@@ -13,7 +13,8 @@ const (
 	confirmEvery = 2 * time.Second
 	confirmWait  = 100 * time.Millisecond // lets a replica report the entries that it has applied
 	queryTimeout = 10 * time.Second
-	feedPause    = 2 * time.Millisecond // between two queries, so that a busy partition's changes arrive in batches
+	feedPause    = 2 * time.Millisecond  // between two queries, so that a busy partition's changes arrive in batches
+	idlePause    = 20 * time.Millisecond // the same, after changes of actors without followers
 	retryPause   = 250 * time.Millisecond
 )
 
@@ -88,7 +89,10 @@ func (h *Hub) runFeed(f *feed) {
 			changes = &messages.ChangedActors{All: errors.Is(err, messages.Invalid), Through: f.through} // a node of 0.7.0 must be polled
 		}
 		h.locked(func() {
-			if f.wake(changes); err == nil && untilConfirmation <= 0 {
+			if !f.wake(changes) && err == nil {
+				pause = idlePause - time.Since(began)
+			}
+			if err == nil && untilConfirmation <= 0 {
 				f.confirmed = began
 			}
 		})
@@ -119,11 +123,13 @@ func (h *Hub) queryChanges(f *feed, wait time.Duration) (_ *messages.ChangedActo
 	return response.GetChanges(), err
 }
 
-func (f *feed) wake(changes *messages.ChangedActors) {
+// wake reports whether the changes have woken a follower.
+func (f *feed) wake(changes *messages.ChangedActors) (woken bool) {
 	f.through = max(f.through, changes.GetThrough())
 	wakeEach := func(followers map[*Follower]struct{}) {
 		for follower := range followers {
 			wake.Up(follower.Changed)
+			woken = true
 		}
 	}
 	for _, id := range changes.GetActors() {
@@ -134,4 +140,5 @@ func (f *feed) wake(changes *messages.ChangedActors) {
 			wakeEach(followers)
 		}
 	}
+	return woken
 }

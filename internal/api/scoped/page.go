@@ -110,6 +110,12 @@ func (p *page) serve() {
 }
 
 func (p *page) handle(r *request) {
+	defer func() { // as net/http does for a request, so that no page can end the node
+		if cause := recover(); cause != nil {
+			p.service.logger.Error("request failed", "procedure", guard.ScopedPath, "error", cause)
+			p.close()
+		}
+	}()
 	ctx, cancel := context.WithTimeout(p.ctx, rpc.Patience)
 	defer cancel()
 	switch r.Op {
@@ -140,7 +146,9 @@ func (p *page) setToken(ctx context.Context, r *request) handleFrame {
 		h = &handle{scope: scope}
 		p.handles[r.Handle] = h
 	}
-	h.holder = holder
+	if h.holder = holder; !holder.Presence && h.presence != nil {
+		p.showPresence(h, nil)
+	}
 	for _, s := range p.subscriptionsOf(h) {
 		if err := p.retain(ctx, s); err != nil {
 			p.fail(s, err)
@@ -173,15 +181,19 @@ func (p *page) setPresence(r *request) {
 	case len(r.Value) > messages.MaxPresence:
 		p.out.send(toJSON(handleFrame{Handle: r.Handle, Refused: errLargePresence}))
 	default:
-		h.presence = r.Value
-		if len(h.presence) == 0 {
-			h.presence = []byte("null")
-		}
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		if v := p.visits[visitKeyOf(h.holder)]; v != nil {
-			v.SetPresence(h.presence)
-		}
+		p.showPresence(h, r.Value)
+	}
+}
+
+// showPresence gives a handle's visit a value. An empty one means null.
+func (p *page) showPresence(h *handle, value []byte) {
+	if h.presence = value; len(value) == 0 {
+		h.presence = []byte("null")
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if v := p.visits[visitKeyOf(h.holder)]; v != nil {
+		v.SetPresence(h.presence)
 	}
 }
 

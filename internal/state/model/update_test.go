@@ -84,7 +84,7 @@ func TestWhatOnlyTheNetworkKnowsIsNotSettable(t *testing.T) {
 	for kind, fields := range map[messages.Kind]string{
 		messages.Kind_KIND_QUEUE:     "partition unused_since",
 		messages.Kind_KIND_PROCESSOR: "partition shard_partitions open_shards requested_partition shortfall builtin_echo restarted serving proven given_up canary_run locked_by previous_commit commit_level commit_edition rolled_back secrets_changed manifest_revision manifest_digest warnings target concurrency_pending node_concurrency node_cpus call_target",
-		messages.Kind_KIND_SOCKET:    "processor task function partition shard_partitions deleting kind batch expected",
+		messages.Kind_KIND_SOCKET:    "processor task function partition shard_partitions deleting kind batch expected subscriptions",
 		messages.Kind_KIND_PLUG:      "processor added place",
 		messages.Kind_KIND_USER:      "service inherits password oidc",
 		messages.Kind_KIND_SECRET:    "value used_by",

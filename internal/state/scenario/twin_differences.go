@@ -20,7 +20,9 @@ var explanations = map[string]func(*mismatch) bool{
 		return m.twin.twin.reusedKey && matches(m.missing, `^refused: |already accepted`)
 	},
 	"batches": func(m *mismatch) bool { return matches(m.extra, `^refused: .*cannot form a batch`) },
-	"filling": func(m *mismatch) bool { return m.hasAny(`/batches#|its batch has`) && m.twin.hasSpreadBatches() },
+	"filling": func(m *mismatch) bool {
+		return m.hasAny(`/batches#|its batch has`) && (m.twin.hasSpreadBatches() || m.twin.hasRetryWithoutItsKey())
+	},
 	"settings": func(m *mismatch) bool {
 		return matches(m.extra, `^refused: .*(each shard needs a slot|both shards and a rate limit)`)
 	},
@@ -96,6 +98,14 @@ func (w *world) hasSpreadBatches() bool {
 		return !c.Kind.IsBatchMember() || o.GetSocket().GetPer() != ""
 	})
 	return slices.ContainsFunc(members, func(c *messages.Call) bool { return partitionOf(c) != partitionOf(members[0]) })
+}
+
+// hasRetryWithoutItsKey reports whether a moving key has left an open member of an earlier batch behind.
+func (w *world) hasRetryWithoutItsKey() bool {
+	return slices.ContainsFunc(w.calls(), func(c *messages.Call) bool {
+		o, _ := model.Get(w.model(), messages.Kind_KIND_SOCKET, c.Socket)
+		return c.Kind.IsBatchMember() && c.Finished == 0 && c.Attempt > 0 && c.MailboxKey == "" && o.GetSocket().GetPer() != ""
+	})
 }
 
 // hasEscapedCalls reports whether a socket at home has open calls in another shard.

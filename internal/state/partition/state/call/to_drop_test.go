@@ -27,7 +27,7 @@ func TestWhatIsReadToDropIsWhatTheRecordSays(t *testing.T) {
 		want := &messages.Call{Id: all.Id, State: all.State, Finished: all.Finished, Tracking: all.Tracking, Attempt: all.Attempt, Seq: all.Seq,
 			Content: all.Content, HasResult: all.HasResult, Size: all.Size, HasOutput: all.HasOutput, Arrivals: all.Arrivals, Large: all.Large, HasLog: all.HasLog, Tags: all.Tags,
 			NotBefore: all.NotBefore, Kind: all.Kind, Group: all.Group, Appended: all.Appended, HasArtifacts: all.HasArtifacts, RetainedBytes: all.RetainedBytes,
-			SeenState: all.SeenState, SeenEntries: all.SeenEntries, Overdue: all.Overdue, RunTags: all.RunTags, SetTags: all.SetTags, Tick: all.Tick}
+			SeenState: all.SeenState, SeenEntries: all.SeenEntries, Overdue: all.Overdue, RunTags: all.RunTags, SetTags: all.SetTags, Tick: all.Tick, BatchSeq: all.BatchSeq}
 		if !proto.Equal(got.Call, want) || got.Block != all.Block || got.Expires != all.Expires || string(got.short) != string(all.short) || (got.short == nil) != (all.short == nil) {
 			t.Fatalf("read was\n%v, want\n%v", got, want)
 		}
