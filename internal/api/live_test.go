@@ -371,7 +371,7 @@ func TestAPresenceEndsWithItsPermission(t *testing.T) {
 	bob.send(`{"op": "presence", "handle": 1, "id": 2}`)
 	bob.await(fmt.Sprintf(`%q:7`, id))
 	ada.renew(s.token("ada", `, "visit": true`))
-	bob.await(fmt.Sprintf(`%q:null`, id))
+	bob.await(`{"id":2,"value":{}}`)
 }
 
 func TestAViewFollowsAnActorWithoutStateToItsNewShard(t *testing.T) {
@@ -379,7 +379,7 @@ func TestAViewFollowsAnActorWithoutStateToItsNewShard(t *testing.T) {
 	s := newGame(t)
 	var pages []*webPage
 	for i := range 8 { // some of them change their owner
-		request := fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "methods": ["view"]}`, i)
+		request := fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "methods": ["view"], "subject": "ada"}`, i)
 		p := s.open(member(s.answers(tokenOf("right"), "Access/CreateScopedToken", request, 200, "flow_scoped_"), "token")).view(1, "view")
 		p.await(`{"id":1`)
 		pages = append(pages, p)

@@ -76,6 +76,7 @@ var casesWithoutShards = map[string]conditions.ShardReason{
 
 // listsWithoutPages lists the methods that can truncate a list, but cannot return the rest.
 var listsWithoutPages = map[string]string{
+	"Actors/Live":           "Its cursor identifies a result, and not a page.",
 	"Journals/Upgrade":      "Its response has no turns.",
 	"Workflows/ListAnswers": "It returns the newest answers. The caller narrows it to a match.",
 	"Metrics/GetHealth":     "It returns the least healthy sockets, and counts the others.",

@@ -150,6 +150,9 @@ func (n *network) control(line string) {
 		letter := messages.RowLetterID("shop.echo", words[1], []byte(words[2]), 1).Bytes()
 		n.Must(1, &messages.Ingest{Source: "outbox", Items: []*messages.IngestItem{{Name: "shop.echo", Invalid: "bad row", Letter: letter,
 			Call: &messages.Enqueue{Id: letter, Socket: n.socketIDs["shop.echo"], Arguments: &messages.Arguments{}}}}})
+	case "hub": // gives the node a hub for live reads, because the first one has stopped with the listener
+		n.restart()
+		n.T.Cleanup(func() { time.Sleep(time.Minute) }) // its goroutines end once they are unused
 	case "history": // makes the node report rates and commits
 		n.API = api.New(api.Config{}, n.Server, n.Server, fakeHistory{n.Server}, fakeHistory{n.Server})
 	case "no-quorum": // makes the node report that partition 2 has no quorum

@@ -48,6 +48,7 @@ var systemFields = map[string]string{
 	"socket.deleting":               "follows from delete",
 	"socket.schedule_paused":        "set by schedule pause and resume",
 	"socket.calls_paused":           "set by socket pause and resume",
+	"socket.subscriptions":          "declared in code",
 	"user.password_hash":            "made of the password",
 	"user.privileges":               "set by add and delete privilege",
 	"user.revoked":                  "set through the API",
