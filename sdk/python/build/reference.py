@@ -40,7 +40,7 @@ SECTIONS = (
         "tree.Tree tree.pipeline tree.parallel tree.funnel tree.segment tree.sleep tree.event tree.expr tree.switch tree.value tree.filter_items tree.template",
     ),
     ("Actors", "elasticcode", "actors.actor actors.readonly actors.Actor _lookups.find_actors _stored_map.StoredMap _watch.watch _watch.Watch _scoped.scoped_token"),
-    ("Live actors", "elasticcode", "_calls._live.Live actors.on_connect actors.on_disconnect actors.Visit"),
+    ("Live actors", "elasticcode", "_calls._live.Live actors.on_connect actors.on_disconnect call.Visit"),
     ("Types", "elasticcode", "_values._registry.register _decoding.decode"),
     (
         "Files, arrays and tables",

@@ -21,10 +21,10 @@ from ._tagging import run_tags as run_tags
 from ._values._registry import register
 from ._values._tags import blob
 from .actors import Actor, actor, readonly
-from .actors import Visit as Visit
 from .actors import on_connect as on_connect
 from .actors import on_disconnect as on_disconnect
 from .call import Call, task, this_call
+from .call import Visit as Visit
 from .errors import Cancelled, Denied, Expired, FlowError, Full, Gone, NotFound, Quarantined, Refused, RemoteError, Retry, TimeLimit, Timeout, Unreachable
 from .errors import Snooze as Snooze
 

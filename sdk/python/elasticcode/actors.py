@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Callable, Generic, TypedDict, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Callable, Generic, TypeVar, overload
 
 from . import _settings
 from ._settings_table import ACTOR
@@ -109,13 +109,6 @@ def _hook(method: F, event: str) -> F:
     if vars(method).setdefault("__on__", event) != event:
         raise TypeError(f"{method.__qualname__} cannot be both @on_connect and @on_disconnect")
     return method
-
-
-class Visit(TypedDict):
-    """One page's visit to an actor. `id` is its key in the presence that other pages receive."""
-
-    id: str
-    subject: str
 
 
 def full_name(cls: type) -> str:

@@ -17,7 +17,7 @@ import functools
 import os
 from contextlib import suppress
 from contextvars import ContextVar, copy_context
-from typing import TYPE_CHECKING, Any, Callable, Protocol, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, Callable, Protocol, TypedDict, TypeVar, cast, overload
 
 from . import _costs, _sending, _settings, _tagging, _worker
 from ._durable import _scope
@@ -41,7 +41,6 @@ if TYPE_CHECKING:
     from ._results._events import Event
     from ._settings_table import TaskSettings
     from ._values._files import Blob
-    from .actors import Visit
     from .result import Result
     from .socket import Socket
     from .tree import Tree
@@ -241,6 +240,13 @@ def _in_own_call(method: F) -> F:
         return method(self, *args, **named) if self._follows_context() else self._context.copy().run(method, self, *args, **named)
 
     return cast("F", run)
+
+
+class Visit(TypedDict):
+    """One page's visit to an actor. `id` is its key in the presence that other pages receive."""
+
+    id: str
+    subject: str
 
 
 class Call:

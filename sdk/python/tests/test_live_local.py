@@ -1,9 +1,13 @@
 """Live reads, visits and hooks in testing.local. sim/features/live_test.go tests them on a node."""
 
 import asyncio
+import sys
 import unittest
+from pathlib import Path
 
-from elasticcode import Actor, Refused, RemoteError, actor, durable, on_connect, on_disconnect, readonly, scoped_token, testing, this_call
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from elasticcode import Actor, Refused, RemoteError, actor, durable, on_connect, on_disconnect, readonly, scoped_token, testing, this_call  # noqa: E402
 
 
 @actor

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import sys
 import unittest
+from pathlib import Path
 from typing import Any
 
-from elasticcode import Actor, FlowError, Refused, RemoteError, Topic, actor, subscribe, task, testing
-from elasticcode._testing._topics import _matches
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+
+from elasticcode import Actor, FlowError, Refused, RemoteError, Topic, actor, subscribe, task, testing  # noqa: E402
+from elasticcode._testing._topics import _matches  # noqa: E402
 
 numbers = Topic("numbers", int)
 words = Topic("words", str, optional=True)

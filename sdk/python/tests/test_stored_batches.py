@@ -90,7 +90,7 @@ class OnANode(Deployment):
         poison = calls.pop(13)
         self.assertEqual([call.get() for call in calls.values()], [1, 2, 3])
         self.assertRaises(RemoteError, poison.get)
-        (letter,) = self.flowcli("-o", "jsonl", "ls", "dead").splitlines()
+        (letter,) = [line for line in self.flowcli("-o", "jsonl", "ls", "dead").splitlines() if "leaky" not in line]
         self.assertIn(poison.id, letter)
 
     def test_the_largest_batch_gives_each_caller_its_result(self) -> None:

@@ -10,14 +10,11 @@ from .bundled._values._batches import fitting, outcomes
 from .bundled._values._declarations import declaration
 from .bundled._values._rejection import Rejected
 from .failures import bounded, described, retry_after
-from .functions import is_coroutine
-from .results import Results, Verbatim
+from .results import Results, Verbatim, is_coroutine
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
-
-    from .functions import Function
 
 MARKER = "@batch"  # as in messages/batches.go
 MAX_RESULT = 64 << 20  # bytes, as in messages/bounds.go; the runner limits the whole batch
@@ -53,8 +50,8 @@ class BatchTypes:
 class Batches:
     """Calls a function for the members of a batch, or for one call that runs alone."""
 
-    def __init__(self, function: Function) -> None:
-        self.name, self.code, self.binary = function.name, function.declared, function.binary
+    def __init__(self, name: str, code: Callable[..., Any], binary: bool) -> None:
+        self.name, self.code, self.binary = name, code, binary
         self.types, self.results = BatchTypes(self.code), Results(MAX_RESULT)
         self.function = self.run_async if inspect.iscoroutinefunction(self.code) else self.run
 

@@ -29,7 +29,7 @@ class Function:
         if actor is None and takes_batches(function):
             from .batches import Batches  # slow to import
 
-            batches = Batches(self)
+            batches = Batches(name, function, self.binary)
             self.function, self.types = batches.function, batches.types
         elif _edition.own() >= 2:
             from .bundled._values._declarations import declaration  # slow to import
@@ -73,10 +73,6 @@ class Function:
     def explain_dict(self, error: AttributeError) -> None:
         if self.types is None:
             _hints.explain_dict(self.function, error)
-
-
-def is_coroutine(value: Any) -> bool:
-    return hasattr(value, "__await__") and hasattr(value, "send")
 
 
 def rewriting_method(name: str, actor: type) -> Function:

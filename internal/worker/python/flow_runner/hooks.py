@@ -12,7 +12,7 @@ import flow_runner
 
 from .contexts import adopt, await_in, move_here, resume_in
 from .django_connections import forget_cache_clients, needs_threads
-from .functions import is_coroutine
+from .results import is_coroutine
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -23,10 +23,9 @@ from .admission import INTERVAL, Admission
 from .attempts import Attempt, is_success
 from .concurrency import CURRENT, OUTPUT_INTERVAL, Call, ConcurrentRunner, Target, send_shared_output
 from .contexts import claim_locals, claim_shareable_locals
-from .functions import is_coroutine
 from .instances import forget
 from .pipe import ALIVE, ANSWERS, BEGUN, BEGUN_FRAME, LEFT, NOTHING, OK, SEND_LOCK, TREE, send, write_all
-from .results import PLAIN, BadResult
+from .results import PLAIN, BadResult, is_coroutine
 from .tags import split_tags
 from .threads import Interruption, Threads, interrupt
 

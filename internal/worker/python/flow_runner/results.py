@@ -123,3 +123,7 @@ class ResultWriter(Writer):
     def listed(self, value: Any) -> None:
         if self.what in OUTPUTS:
             note_listed(self.what + self.where(), value)
+
+
+def is_coroutine(value: Any) -> bool:
+    return hasattr(value, "__await__") and hasattr(value, "send")

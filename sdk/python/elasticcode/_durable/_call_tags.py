@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ._scope import current
+from .. import _worker
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ class LiveRun:
 
 def note_question(run: LiveRun | None) -> None:
     """Records that code asks for the caller of a run. It may use an object that an earlier run has left."""
-    for each in (run, getattr(current.get(), "live", None)):
+    for each in (run, getattr(_worker.scope.get(), "live", None)):
         if each is not None:
             each.has_asked = True
 
