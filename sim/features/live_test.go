@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/coder/websocket"
+
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 )
 
 // livePage is the WebSocket of an end user.
@@ -102,7 +104,7 @@ func TestLiveActorsInEachLanguage(t *testing.T) {
 			l.WantText("middleware", ada.subscribe(request)+" "+bob.subscribe(request), "ada bob")
 		}
 		m.sh(0, "flowcli actor show "+app+".Room lobby", "bob")
-		if app == "rooms" { // a rate limit needs the log
+		if app == "rooms" && !conditions.NodesAreSharded() { // a rate limit needs the log, and one shard
 			l.CLI("update", "socket", "rooms.Room.who", "--rate-limit", "1000/s")
 			checkCallers(`"args": {"way": %q}`)
 		}

@@ -25,9 +25,9 @@ func changing(actors ...byte) []messages.Result {
 }
 
 func describe(c *messages.ChangedActors) string {
-	var actors []byte
+	var actors []int
 	for _, id := range c.Actors {
-		actors = append(actors, id[0])
+		actors = append(actors, int(id[0]))
 	}
 	return fmt.Sprint(actors, " all=", c.All, " through=", c.Through)
 }

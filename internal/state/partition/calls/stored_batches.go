@@ -2,7 +2,6 @@ package calls
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
@@ -260,7 +259,7 @@ func batchOutcome(ctx *apply.Context, own *socket.Socket, batch *call.Record, c 
 	case c.Outcome != messages.Outcome_OK:
 		failBatch(ctx, own, batch, c)
 	case len(c.Members) != size:
-		f := apply.BadResult(fmt.Sprintf("the function must return one result for each of its %d values, but returned %d", size, len(c.Members)))
+		f := apply.BadResult("the function must return one result for each of its %d values, but returned %d", size, len(c.Members))
 		failBatch(ctx, own, batch, &messages.Complete{Outcome: messages.Outcome_BAD_RESULT, Failure: f, Jitter: c.Jitter, Started: c.Started, Ended: c.Ended})
 	default:
 		finishBatch(ctx, own, batch, c)
