@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/elasticcode/flow/client"
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/internal/testsupport/testports"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/messagesconnect"
@@ -137,6 +138,7 @@ func TestDevUploadsEachSave(t *testing.T) {
 
 // Each command that takes a repository uploads it, and the others use the stored commit.
 func TestCommandsWorkWithUploads(t *testing.T) {
+	conditions.Skip(t, conditions.CountsPerShard, conditions.Sharded) // its compose file means -w 1
 	t.Parallel()
 	s := newPageShell(t).hideWork()
 	s.follow("flow-node &", "")
