@@ -61,13 +61,23 @@ const (
 	Serve    = flow.Socket[none, none]("t.serve")
 	Announce = flow.Method[int, int]("t.Counter.announce")
 
+	Deposit  = flow.Method[deposit, int]("t.Counter.deposit")
+	deposits = flow.Topic[deposit]("t.deposits")
+
 	approved = flow.Event[int]("approved")
 	doubled  = flow.Ask[int, int]("doubled")
 )
 
+type deposit struct {
+	Account string
+	Amount  int
+}
+
 func clientHandlers() []flow.Handler {
 	return append(handlers(), flow.HandleMethod(Total, total, flow.ReadOnly(), flow.Index("Total")),
 		flow.HandleMethod(Announce, func(_ *counter, tx *flow.Tx, n int) (int, error) { tx.Notify(n); return n, nil }),
+		flow.HandleMethod(Deposit, func(c *counter, _ *flow.Tx, d deposit) (int, error) { c.Total += d.Amount; return c.Total, nil },
+			flow.Subscribe(deposits, flow.ActorField("Account"))),
 		flow.HandleTask(Download, func(ctx context.Context, size int) (flow.File, error) {
 			return flow.NewFile("zeros", make([]byte, size)), flow.ThisCall(ctx).Emit(size)
 		}),
@@ -101,6 +111,15 @@ func clientUses(ctx context.Context, n node) map[string]func(*testing.T) {
 			equal(t, must(Add.Attach(c, id).Result(ctx)), 2)
 			equal(t, must(Add.Run(ctx, c, "a", 1)), 3)
 			equal(t, must(Total.Read(ctx, c, "a", none{})), 3)
+		},
+		"Topic.Send Method.Live": func(t *testing.T) {
+			for total, err := range Total.Live(ctx, c, "subscriber", none{}) {
+				if must(total, err) == 5 {
+					break
+				}
+				equal(t, total, 0)
+				must(0, deposits.Send(ctx, c, deposit{"subscriber", 5}, flow.Key("deposit")))
+			}
 		},
 		"Call.Cancel": func(t *testing.T) {
 			call := must(Approve.Enqueue(ctx, c, none{}))
@@ -159,8 +178,14 @@ func clientUses(ctx context.Context, n node) map[string]func(*testing.T) {
 }
 
 func TestNodesClientWorksWithEveryFunctionOfTheSDK(t *testing.T) {
-	inBothModes(t, func(t *testing.T, c flownode.Config, _ string) {
+	inBothModes(t, func(t *testing.T, c flownode.Config, api string) {
+		grant := func(name string) { flowcli(t, api, "add", "privilege", "-p", "shop", "-n", name, "--on", string(deposits)) }
+		if isExternal := c.API != ""; isExternal {
+			grant("ADD_QUEUE")
+			grant("READ_SOCKET")
+		}
 		uses := clientUses(t.Context(), start(t, c, clientHandlers()...))
+		grant("RUN_TASK")
 		groups := slices.Sorted(maps.Keys(uses))
 		if used, all := slices.Sorted(strings.FieldsSeq(strings.Join(groups, " "))), clientFunctions(); !slices.Equal(used, all) {
 			t.Errorf("clientUses has %v, but the SDK has %v", used, all)
