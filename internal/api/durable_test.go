@@ -11,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/internal/api/tables/sqlite"
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -111,6 +112,7 @@ func (s shop) suspended() string {
 }
 
 func TestDelayedCallsWaitAndInvalidDelaysAreRejected(t *testing.T) {
+	conditions.Skip(t, conditions.RefusedByShards, conditions.Sharded)
 	s := newShop(t)
 	id := s.expect("Tasks/Submit", `{"socket": "shop.export", "data": "1", "delay": 600000}`, 200)["id"]
 	s.expect("Tasks/GetCall", fmt.Sprintf(`{"id": %q}`, id), 200, `"held":"delayed"`, `"state":"queued"`)

@@ -8,8 +8,18 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/state/shard"
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 )
+
+// letHomeOwnKeys exempts a test from the condition Sharded, under which actorAt would find no key for home.
+func letHomeOwnKeys(t *testing.T) {
+	conditions.Skip(t, conditions.CannotHaveShards, conditions.Sharded)
+	avoided := shard.AvoidsHome
+	shard.AvoidsHome = false
+	t.Cleanup(func() { shard.AvoidsHome = avoided })
+}
 
 // spreadByKey gives the socket shop.echo the setting per.
 func (s shardedShop) spreadByKey() {
@@ -22,6 +32,7 @@ func (s shardedShop) submitFor(tenant, key string) string {
 }
 
 func TestACallGoesToTheOwnerOfItsMailboxKey(t *testing.T) {
+	letHomeOwnKeys(t)
 	s := newShardedShop(t, 3)
 	s.spreadByKey()
 	for _, owner := range []messages.GroupID{1, 2, 3} {
@@ -103,7 +114,8 @@ func (s shardedShop) returnTree() *atomic.Int32 {
 }
 
 func TestARerunReusesTheWorkflowThatARelayedStepHasReturned(t *testing.T) {
-	for _, owner := range []messages.GroupID{1, 2, 3} { // the workflow is in only one of them
+	letHomeOwnKeys(t)
+	for _, owner := range []messages.GroupID{1, 2, 3} {                 // the workflow is in only one of them
 		s := newShardedShop(t, 3)
 		s.spreadByKey()
 		runs := s.returnTree()

@@ -99,7 +99,7 @@ func (n *network) orderTurn(start *messages.TurnStart, done *messages.Complete) 
 	}
 	call := func(number uint32, socket string) {
 		changes.Requests = []*messages.Request{{Number: number, Target: socket, Name: socket, Socket: n.socketIDs[socket], Partition: 1,
-			Digest: make([]byte, 16), Awaited: true, Arguments: &messages.Arguments{}}}
+			Digest: make([]byte, 16), Ordinal: number - 1, Awaited: true, Arguments: &messages.Arguments{}}}
 	}
 	var input *messages.TurnInput
 	for _, input = range start.Turn.Inputs {
