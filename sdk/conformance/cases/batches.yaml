@@ -55,6 +55,7 @@ a cancelled call leaves its batch:
     - {result: "2 in 2", of: kept}
 
 a value that does not fit fails alone:
+  unsharded: COUNTS_PER_SHARD # without per, each shard fills its own batches
   do:
     - stop_clock
     - {call: count_batch, with: 1, as: first}
@@ -65,6 +66,7 @@ a value that does not fit fails alone:
     - {result: 32}
 
 a returned snooze delays only its member:
+  unsharded: COUNTS_PER_SHARD # without per, each shard fills its own batches
   do:
     - stop_clock
     - {call: count_batch, with: 0, as: snoozed}
