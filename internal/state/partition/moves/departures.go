@@ -317,7 +317,9 @@ func (d *departures) queueStates(limit int) bool {
 func (d *departures) finish() {
 	d.Stage, d.Cursor = messages.MoveStage_MOVE_REPORT, nil
 	d.Unfinished &^= move.Bit(d.ctx.Group)
-	actordata.AllChanged(d.ctx)
+	if !d.IsKeys() {
+		actordata.AllChanged(d.ctx)
+	}
 	for _, partition := range d.Shards() {
 		if partition != d.ctx.Group {
 			d.to(partition).Finished = d.Version()

@@ -56,7 +56,9 @@ func ConfigureClass(ctx *apply.Context, m *messages.ConfigureClass) *messages.Re
 func adoptRoute(ctx *apply.Context, c *move.Class, m *messages.ConfigureClass) {
 	c.Route, c.MissingMarkers, c.Unfinished, c.LatestKey = m.Route, 0, 0, ctx.Partition.Latest
 	c.Advanced = ctx.Now
-	actordata.AllChanged(ctx) // an actor without state changes its owner without moving
+	if !c.IsKeys() {
+		actordata.AllChanged(ctx) // an actor without state changes its owner without moving
+	}
 	if m.Senders == 0 || !slices.Contains(c.Shards(), ctx.Group) {
 		return
 	}
