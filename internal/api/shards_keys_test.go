@@ -115,7 +115,7 @@ func (s shardedShop) returnTree() *atomic.Int32 {
 
 func TestARerunReusesTheWorkflowThatARelayedStepHasReturned(t *testing.T) {
 	letHomeOwnKeys(t)
-	for _, owner := range []messages.GroupID{1, 2, 3} {                 // the workflow is in only one of them
+	for _, owner := range []messages.GroupID{1, 2, 3} { // the workflow is in only one of them
 		s := newShardedShop(t, 3)
 		s.spreadByKey()
 		runs := s.returnTree()

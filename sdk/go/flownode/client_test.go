@@ -179,7 +179,9 @@ func clientUses(ctx context.Context, n node) map[string]func(*testing.T) {
 
 func TestNodesClientWorksWithEveryFunctionOfTheSDK(t *testing.T) {
 	inBothModes(t, func(t *testing.T, c flownode.Config, api string) {
-		grant := func(name string) { flowcli(t, api, "add", "privilege", "-p", "shop", "-n", name, "--on", string(deposits)) }
+		grant := func(name string) {
+			flowcli(t, api, "add", "privilege", "-p", "shop", "-n", name, "--on", string(deposits))
+		}
 		if isExternal := c.API != ""; isExternal {
 			grant("ADD_QUEUE")
 			grant("READ_SOCKET")
