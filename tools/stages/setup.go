@@ -57,7 +57,7 @@ var setup = []stage{
 		sed -i 's|os.memfd_create("[a-z]*")|os.open("/tmp", os.O_TMPFILE + os.O_RDWR)|g' internal/worker/python/flow_runner/import_locks.py
 		export GOGC=400
 		python3 internal/code/nodejs/babel/download.py
-		go build -ldflags "-s -w -X github.com/elasticcode/flow/messages.Version=$release" -o bin/ ./cmd/node ./cmd/flowcli
+		go build -ldflags "-s -w -X github.com/elasticcode/flow/messages.Version=$(cat VERSION)+$release" -o bin/ ./cmd/node ./cmd/flowcli
 		` + goTest + ` -c -tags e2e,grpcnotrace -o bin/ ./sim/features`},
 	// Release 0.5.0 is too old for a rolling upgrade to this build.
 	{name: "outdated-env", heavy: true, usual: 3 * time.Minute, after: []string{"release-env"}, key: `go version`, script: `
