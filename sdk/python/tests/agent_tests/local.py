@@ -24,7 +24,7 @@ class Journaled(Execution):
 
     def restarted(self) -> Journaled:
         self.discard()
-        fresh = Journaled(self.program, self.seed, self.version)
+        fresh = Journaled(self.program, self.seed, self.version, salt=self.salt)
         fresh.journal = self.journal
         for turn in self.journal:
             fresh.replay(json.loads(turn))

@@ -53,7 +53,7 @@ class Engine:
 
     async def resume(self, program, recorded):
         """Replays the recorded turns, and continues. Every turn after the first receives the outcome of one step."""
-        execution, journal, running = Execution(program, "0" * 32, VERSION), json.loads(json.dumps(recorded)), {}
+        execution, journal, running = Execution(program, "0" * 32, VERSION, salt="0" * 32), json.loads(json.dumps(recorded)), {}
         for turn in json.loads(json.dumps(recorded)):
             await asyncio.to_thread(as_call("main").run, execution.replay, turn, may_end=True)
         while not execution._ended():
