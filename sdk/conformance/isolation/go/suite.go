@@ -177,7 +177,7 @@ func (v *visit) observe(ctx context.Context, probe string) object {
 	}
 	seen["read"] = invoke(notes.Get, v.tx, "owner")
 	arguments := map[string][]any{
-		"ActorID": {}, "Subject": {}, "Err": {}, "Deadline": {}, "SetCost": {1},
+		"ActorID": {}, "Subject": {}, "Visits": {}, "Err": {}, "Deadline": {}, "SetCost": {1},
 		"DeleteTag": {"visitor"}, "SetTag": {"visitor", v.Marker}, "Tag": {"tenant"}, "Tags": {},
 		"Done": nil, "Value": nil, "DeleteState": nil, "Notify": nil, "CancelReminder": nil, "Remind": nil, "RemindEvery": nil,
 	}

@@ -67,7 +67,7 @@ class Visit {
     if (owner && request.writes) seen.write = outcome(() => void owner.notes.set(label, label));
     const call = captured || flow.thisCall();
     const single = { progress: [1, 2, marker], artifact: [marker, Buffer.from("x")], remind: ["wake", { after: "30d" }] };
-    const always = { emit: [label], notify: [label], checkpoint: [marker], setCost: [1], setTags: [{ visitor: marker }] };
+    const always = { emit: [label], notify: [label], checkpoint: [marker], setCost: [1], setTags: [{ visitor: marker }], visits: [] };
     // The checkpoint follows the item, because it waits until both are stored.
     for (const name of new Set(["setTags", "emit", ...membersOf(call)])) {
       if (name === "deleteState" || (["notify", "remind"].includes(name) && !request.writes)) continue;

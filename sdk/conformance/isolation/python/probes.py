@@ -94,7 +94,7 @@ class Visit:
                 seen["write"] = outcome(lambda: self.owner.notes.__setitem__(label, label))
         call = captured or this_call()
         once = {"progress": (1, 2, self.marker), "artifact": (self.marker, b"x"), "remind": ("wake", "30d")}
-        always = {"emit": (label,), "notify": (label,), "checkpoint": (self.marker,), "set_cost": (1,), "temp_dir": (), "now": (), "random": (), "uuid": ()}
+        always = {"emit": (label,), "notify": (label,), "checkpoint": (self.marker,), "set_cost": (1,), "temp_dir": (), "now": (), "random": (), "uuid": (), "visits": ()}
         seen["set_tags"] = outcome(lambda: call.set_tags(visitor=self.marker))
         seen["tags"] = outcome(lambda: dict(call.tags))
         # The checkpoint follows the item, because it waits until both are stored.
