@@ -24,6 +24,7 @@ from elasticcode._values._time import milliseconds
 
 HERE = Path(__file__).resolve().parent
 WAIT = 120  # seconds; it only stops a case that hangs
+OBSERVATIONS = ("effects", "lines", "dead", "state")
 
 Action = dict[str, Any]
 
@@ -43,6 +44,8 @@ LANGUAGES = {
 
 class Project:
     """A deployed copy of a language's folder."""
+
+    has_clock = True
 
     def __init__(self, node: testing.Node, language: str, replays: bool, concurrent: bool, options: tuple[str, ...], declared: bool = False) -> None:
         self.node, self.language, self.options = node, language, (*LANGUAGES[language].options, *options)
@@ -122,6 +125,7 @@ class Run:
         self.variables = {"id": name, "log": str(self.log), "other": other, "longest": "é" * 128}
         self.calls: dict[str, Result[Any]] = {}
         self.sockets: set[str] = set()  # that the case has called directly
+        self.may_lag = False  # whether `advance` may have returned while a message was between two partitions
 
     def run(self, actions: list[Action | str]) -> None:
         try:
@@ -140,8 +144,13 @@ class Run:
                 self.project.clock("Resume")
 
     def perform(self, action: Action) -> None:
+        name = next(iter(action))
+        do = getattr(self, "do_" + name)
+        if self.may_lag and name in OBSERVATIONS:
+            with contextlib.suppress(AssertionError):  # the last attempt reports the difference
+                until(lambda: passes(do, action))
         with refusal(action["refused"]) if "refused" in action else contextlib.nullcontext():
-            getattr(self, "do_" + next(iter(action)))(action)
+            do(action)
 
     def until(self, holds: Callable[[], object]) -> None:
         until(holds)
@@ -241,6 +250,7 @@ class Run:
 
     def do_advance(self, action: Action) -> None:
         self.project.advance(milliseconds(action["advance"], "advance"))
+        self.may_lag = not self.project.has_clock
 
     def do_stop_clock(self, _: Action) -> None:
         self.project.clock("Stop")
@@ -371,6 +381,14 @@ def expect(got: Any, want: Any) -> None:
     """Compares JSON, because Python considers 1, 1.0 and True equal."""
     texts = [json.dumps(value, sort_keys=True, default=repr) for value in (got, want)]
     assert texts[0] == texts[1], f"got {texts[0]}, want {texts[1]}"
+
+
+def passes(check: Callable[[Action], None], action: Action) -> bool:
+    try:
+        check(action)
+    except (AssertionError, FlowError):
+        return False
+    return True
 
 
 def until(holds: Callable[[], object]) -> None:
