@@ -3,7 +3,8 @@
 
 const assert = require('node:assert/strict');
 const { test } = require('node:test');
-const { RemoteError, actor, connect, durable, errorType, settle, task, webhook } = require('../elasticcode');
+const { RemoteError, Topic, actor, connect, durable, errorType, settle, task, webhook } = require('../elasticcode');
+const { subscriptionsOf } = require('../elasticcode/lib/topics.cjs');
 
 const run = () => {};
 class Cart {
@@ -54,4 +55,16 @@ test('an error type matches local and remote errors of its name', () => {
 
 test('settle only waits outside a durable function', async () => {
   assert.deepEqual(await settle([1, Promise.reject(2)]), [{ status: 'fulfilled', value: 1 }, { status: 'rejected', reason: 2 }]);
+});
+
+test('each subscription can have its own binding and actor', () => {
+  const of = (/** @type {object} */ members) => JSON.parse(subscriptionsOf('a', members));
+  const orders = new Topic('orders');
+  assert.deepEqual(of({ subscribe: [orders, { topic: 'returns', binding: 'us.#' }, { topic: 'gifts', binding: '', actor: 'to' }], binding: 'eu.#', actor: 'buyer' }), [
+    { topic: 'orders', binding: 'eu.#', actor: 'buyer' }, { topic: 'returns', binding: 'us.#', actor: 'buyer' }, { topic: 'gifts', binding: '', actor: 'to' },
+  ]);
+  assert.deepEqual(of({ subscribe: { topic: orders } }), [{ topic: 'orders' }]);
+  assert.throws(() => of({ subscribe: { topic: orders, bindng: 'eu' } }), /unknown option bindng/);
+  assert.throws(() => of({ subscribe: { binding: 'eu' } }), /name of a topic/);
+  assert.throws(() => of({ subscribe: { topic: orders, actor: 7 } }), /must be strings/);
 });

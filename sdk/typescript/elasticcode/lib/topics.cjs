@@ -54,8 +54,13 @@ class Topic {
 function subscriptionsOf(name, { subscribe, binding, actor }) {
   if (subscribe === undefined && binding === undefined && actor === undefined) return undefined;
   if (subscribe === undefined) throw new TypeError(`${name} has the setting ${binding === undefined ? 'actor' : 'binding'}, which works only with subscribe`);
-  if (typeof (binding ?? '') !== 'string' || typeof (actor ?? '') !== 'string') throw new TypeError(`the settings binding and actor of ${name} must be strings`);
-  return JSON.stringify([subscribe].flat().map((each) => ({ topic: each instanceof Topic ? each.name : checkName(each), binding, actor })));
+  return JSON.stringify([subscribe].flat().map((each) => {
+    const isBare = each instanceof Topic || typeof each !== 'object' || each === null;
+    const own = isBare ? { topic: each } : checkOptions(each, ['topic', 'binding', 'actor']);
+    const subscription = { topic: own.topic instanceof Topic ? own.topic.name : checkName(own.topic), binding: own.binding ?? binding, actor: own.actor ?? actor };
+    if (typeof (subscription.binding ?? '') !== 'string' || typeof (subscription.actor ?? '') !== 'string') throw new TypeError(`the settings binding and actor of ${name} must be strings`);
+    return subscription;
+  }));
 }
 
 module.exports = { Topic, subscriptionsOf };
