@@ -3254,7 +3254,7 @@ type SocketWarning struct {
 	// The socket's name.
 	Socket string `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
 	// One of `retrying`, `blocked`, `stalled`, `snoozing`, `paused`, `expected`, `node_loss`,
-	// `no_method`, `no_version`, `gate` or, for a webhook, `rejecting`.
+	// `no_method`, `no_version`, `gate`, `subscription` or, for a webhook, `rejecting`.
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The problem, as a phrase for people to read.
 	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`

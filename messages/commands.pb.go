@@ -4370,9 +4370,12 @@ type Publish struct {
 	Optional bool   `protobuf:"varint,10,opt,name=optional,proto3" json:"optional,omitempty"` // a topic drops the message if it matches nobody
 	// The topic's name, if the sender has already committed the message. It is then never refused. queue is
 	// empty if the topic did not exist.
-	CommittedTo   string `protobuf:"bytes,11,opt,name=committed_to,json=committedTo,proto3" json:"committed_to,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CommittedTo string `protobuf:"bytes,11,opt,name=committed_to,json=committedTo,proto3" json:"committed_to,omitempty"`
+	// Set if the topic's partition has postponed a committed message by sending it to itself. It estimates the
+	// number of calls.
+	PostponedCalls uint32 `protobuf:"varint,12,opt,name=postponed_calls,json=postponedCalls,proto3" json:"postponed_calls,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Publish) Reset() {
@@ -4494,6 +4497,13 @@ func (x *Publish) GetCommittedTo() string {
 		return x.CommittedTo
 	}
 	return ""
+}
+
+func (x *Publish) GetPostponedCalls() uint32 {
+	if x != nil {
+		return x.PostponedCalls
+	}
+	return 0
 }
 
 // FanOut brings a publish to the sockets of another partition.
@@ -8940,6 +8950,7 @@ type ConfigureSocket struct {
 	GateAtHome     bool                   `protobuf:"varint,948,opt,name=gate_at_home,json=gateAtHome,proto3" json:"gate_at_home,omitempty"`          // away from home: it has a gate, and its route has a key
 	On             string                 `protobuf:"bytes,1032,opt,name=on,proto3" json:"on,omitempty"`                                              // of a method that is a hook: OnConnect or OnDisconnect; from Level080 on
 	Topics         []*TopicHome           `protobuf:"bytes,964,rep,name=topics,proto3" json:"topics,omitempty"`                                       // its topics in other partitions, if its mailbox is bounded; from Level080 on
+	RenamedTo      *Binding               `protobuf:"bytes,965,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"`                // the partition sets it to the socket and name that replace a pruned subscriber
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -9271,6 +9282,13 @@ func (x *ConfigureSocket) GetOn() string {
 func (x *ConfigureSocket) GetTopics() []*TopicHome {
 	if x != nil {
 		return x.Topics
+	}
+	return nil
+}
+
+func (x *ConfigureSocket) GetRenamedTo() *Binding {
+	if x != nil {
+		return x.RenamedTo
 	}
 	return nil
 }
@@ -12020,6 +12038,7 @@ type RemoveSocket struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Socket        string                 `protobuf:"bytes,1,opt,name=socket,proto3" json:"socket,omitempty"`
 	Force         bool                   `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
+	RenamedTo     *Binding               `protobuf:"bytes,3,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"` // as in ConfigureSocket; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12066,6 +12085,13 @@ func (x *RemoveSocket) GetForce() bool {
 		return x.Force
 	}
 	return false
+}
+
+func (x *RemoveSocket) GetRenamedTo() *Binding {
+	if x != nil {
+		return x.RenamedTo
+	}
+	return nil
 }
 
 // MoveSink notes how far a sink has got with the ended calls of sockets, or why it gets
@@ -15796,6 +15822,7 @@ type SendCall struct {
 	RoutingKey    string                 `protobuf:"bytes,944,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"`
 	Tick          int64                  `protobuf:"varint,945,opt,name=tick,proto3" json:"tick,omitempty"`
 	CatchUp       bool                   `protobuf:"varint,946,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
+	BatchLimit    uint32                 `protobuf:"varint,965,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"` // with relay_of: as in Call; from Level080 on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15919,6 +15946,13 @@ func (x *SendCall) GetCatchUp() bool {
 		return x.CatchUp
 	}
 	return false
+}
+
+func (x *SendCall) GetBatchLimit() uint32 {
+	if x != nil {
+		return x.BatchLimit
+	}
+	return 0
 }
 
 // AppendItems commits items and a checkpoint of a running attempt, which keeps its lease. The reply is
@@ -25637,7 +25671,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05bound\x18\x04 \x03(\v2\x10.flow.v1.BindingR\x05bound\x12\x18\n" +
 	"\aunbound\x18\x05 \x03(\tR\aunbound:\f\x8a\xb5\x18\b\b\x18\x10\x01\x18\x00 \x01\"1\n" +
 	"\vRemoveQueue\x12\x14\n" +
-	"\x05queue\x18\x01 \x01(\tR\x05queue:\f\x8a\xb5\x18\b\b\x11\x10\x01\x18\x00 \x01\"\x93\x03\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue:\f\x8a\xb5\x18\b\b\x11\x10\x01\x18\x00 \x01\"\xbc\x03\n" +
 	"\aPublish\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05queue\x18\x02 \x01(\tR\x05queue\x12\x1f\n" +
@@ -25653,7 +25687,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06parent\x18\t \x01(\fR\x06parent\x12\x1a\n" +
 	"\boptional\x18\n" +
 	" \x01(\bR\boptional\x12!\n" +
-	"\fcommitted_to\x18\v \x01(\tR\vcommittedTo:\f\x8a\xb5\x18\b\b\x12\x10\x01\x18\x01 \x01\"i\n" +
+	"\fcommitted_to\x18\v \x01(\tR\vcommittedTo\x12'\n" +
+	"\x0fpostponed_calls\x18\f \x01(\rR\x0epostponedCalls:\f\x8a\xb5\x18\b\b\x12\x10\x01\x18\x01 \x01\"i\n" +
 	"\x06FanOut\x12*\n" +
 	"\apublish\x18\x01 \x01(\v2\x10.flow.v1.PublishR\apublish\x12%\n" +
 	"\x06copies\x18\x02 \x03(\v2\r.flow.v1.CopyR\x06copies:\f\x8a\xb5\x18\b\b\x13\x10\x01\x18\x00 \x01\"\x89\x01\n" +
@@ -26039,7 +26074,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xcd\v\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xff\v\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -26093,7 +26128,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\fgate_at_home\x18\xb4\a \x01(\bR\n" +
 	"gateAtHome\x12\x0f\n" +
 	"\x02on\x18\x88\b \x01(\tR\x02on\x12+\n" +
-	"\x06topics\x18\xc4\a \x03(\v2\x12.flow.v1.TopicHomeR\x06topics:\f\x8a\xb5\x18\b\b\n" +
+	"\x06topics\x18\xc4\a \x03(\v2\x12.flow.v1.TopicHomeR\x06topics\x120\n" +
+	"\n" +
+	"renamed_to\x18\xc5\a \x01(\v2\x10.flow.v1.BindingR\trenamedTo:\f\x8a\xb5\x18\b\b\n" +
 	"\x10\x01\x18\x00 \x01B\n" +
 	"\n" +
 	"\b_retriesB\r\n" +
@@ -26343,10 +26380,12 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bargument\x18\x06 \x01(\tR\bargument\x12\x16\n" +
 	"\x06cyclic\x18\a \x01(\bR\x06cyclic\x12\x10\n" +
 	"\x03run\x18\b \x01(\rR\x03run\x12\x17\n" +
-	"\x06shards\x18\x8e\a \x03(\rR\x06shards\"J\n" +
+	"\x06shards\x18\x8e\a \x03(\rR\x06shards\"{\n" +
 	"\fRemoveSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x14\n" +
-	"\x05force\x18\x02 \x01(\bR\x05force:\f\x8a\xb5\x18\b\b\v\x10\x01\x18\x00 \x01\"U\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\x12/\n" +
+	"\n" +
+	"renamed_to\x18\x03 \x01(\v2\x10.flow.v1.BindingR\trenamedTo:\f\x8a\xb5\x18\b\b\v\x10\x01\x18\x00 \x01\"U\n" +
 	"\bMoveSink\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\tR\x04sink\x12'\n" +
 	"\x05moves\x18\x02 \x03(\v2\x11.flow.v1.SinkMoveR\x05moves:\f\x8a\xb5\x18\b\b-\x10\x01\x18\x00 \x01\"\xa6\x01\n" +
@@ -26688,7 +26727,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"routingKey\x12!\n" +
 	"\boptional\x18\xaa\a \x01(\bB\x04\xa8\xb5\x18\x10R\boptionalB\n" +
 	"\n" +
-	"\b_refusal\"\xbc\x03\n" +
+	"\b_refusal\"\xde\x03\n" +
 	"\bSendCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -26706,7 +26745,9 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vrouting_key\x18\xb0\a \x01(\tR\n" +
 	"routingKey\x12\x13\n" +
 	"\x04tick\x18\xb1\a \x01(\x03R\x04tick\x12\x1a\n" +
-	"\bcatch_up\x18\xb2\a \x01(\bR\acatchUp:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01B\x0e\n" +
+	"\bcatch_up\x18\xb2\a \x01(\bR\acatchUp\x12 \n" +
+	"\vbatch_limit\x18\xc5\a \x01(\rR\n" +
+	"batchLimit:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01B\x0e\n" +
 	"\f_mailbox_key\"\xc5\x01\n" +
 	"\vAppendItems\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
@@ -28042,222 +28083,224 @@ var file_messages_commands_proto_depIdxs = []int32{
 	135, // 99: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
 	93,  // 100: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
 	92,  // 101: flow.v1.ConfigureSocket.topics:type_name -> flow.v1.TopicHome
-	135, // 102: flow.v1.Route.key:type_name -> flow.v1.KeyRules
-	93,  // 103: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
-	96,  // 104: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
-	96,  // 105: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
-	96,  // 106: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	96,  // 107: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
-	96,  // 108: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
-	99,  // 109: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
-	256, // 110: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
-	100, // 111: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
-	138, // 112: flow.v1.MovedActor.visits:type_name -> flow.v1.Visit
-	97,  // 113: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
-	98,  // 114: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
-	101, // 115: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
-	104, // 116: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
-	107, // 117: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	110, // 118: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	109, // 119: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 120: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	113, // 121: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	109, // 122: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 123: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	112, // 124: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	116, // 125: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	113, // 126: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	112, // 127: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	241, // 128: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	125, // 129: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	128, // 130: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	29,  // 131: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	66,  // 132: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	37,  // 133: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	128, // 134: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	133, // 135: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	140, // 136: flow.v1.ChangeVisits.actors:type_name -> flow.v1.ActorVisits
-	138, // 137: flow.v1.ActorVisits.visits:type_name -> flow.v1.Visit
-	282, // 138: flow.v1.VisitsChanged.actors:type_name -> flow.v1.VisitsChanged.Outcome
-	144, // 139: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	143, // 140: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	208, // 141: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	147, // 142: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	150, // 143: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
-	152, // 144: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
-	152, // 145: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
-	153, // 146: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
-	154, // 147: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
-	151, // 148: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
-	156, // 149: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
-	20,  // 150: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
-	156, // 151: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
-	20,  // 152: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
-	208, // 153: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	164, // 154: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	163, // 155: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	261, // 156: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	27,  // 157: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 158: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	162, // 159: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	162, // 160: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	162, // 161: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	161, // 162: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	63,  // 163: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	162, // 164: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 165: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 166: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 167: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	26,  // 168: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 169: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	29,  // 170: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	22,  // 171: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	285, // 172: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	174, // 173: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
-	8,   // 174: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 175: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 176: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	167, // 177: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	164, // 178: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	63,  // 179: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	162, // 180: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	27,  // 181: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	168, // 182: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	168, // 183: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	170, // 184: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	284, // 185: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	171, // 186: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	21,  // 187: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	29,  // 188: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	284, // 189: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
-	175, // 190: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
-	285, // 191: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
-	176, // 192: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
-	14,  // 193: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
-	167, // 194: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
-	168, // 195: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
-	167, // 196: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
-	178, // 197: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
-	177, // 198: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
-	184, // 199: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 200: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	182, // 201: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	192, // 202: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	208, // 203: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	198, // 204: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	283, // 205: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	286, // 206: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	286, // 207: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	198, // 208: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	287, // 209: flow.v1.Create.object:type_name -> flow.v1.Object
-	209, // 210: flow.v1.Create.functions:type_name -> flow.v1.Function
-	272, // 211: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	208, // 212: flow.v1.Create.by:type_name -> flow.v1.By
-	210, // 213: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	284, // 214: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	288, // 215: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	289, // 216: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	290, // 217: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	291, // 218: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	287, // 219: flow.v1.Update.object:type_name -> flow.v1.Object
-	209, // 220: flow.v1.Update.functions:type_name -> flow.v1.Function
-	272, // 221: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	208, // 222: flow.v1.Update.by:type_name -> flow.v1.By
-	220, // 223: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	291, // 224: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	208, // 225: flow.v1.Delete.by:type_name -> flow.v1.By
-	292, // 226: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	208, // 227: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	208, // 228: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	208, // 229: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	291, // 230: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	260, // 231: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	208, // 232: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	241, // 233: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	218, // 234: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	209, // 235: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	219, // 236: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	293, // 237: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	293, // 238: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	220, // 239: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	208, // 240: flow.v1.Rollback.by:type_name -> flow.v1.By
-	208, // 241: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	226, // 242: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	231, // 243: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	208, // 244: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	229, // 245: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	230, // 246: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	207, // 247: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	211, // 248: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	212, // 249: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	233, // 250: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	287, // 251: flow.v1.Report.workers:type_name -> flow.v1.Object
-	271, // 252: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	294, // 253: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	271, // 254: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	239, // 255: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	295, // 256: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	239, // 257: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 258: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	242, // 259: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 260: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	241, // 261: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	246, // 262: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	247, // 263: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	249, // 264: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	250, // 265: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	244, // 266: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	245, // 267: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	259, // 268: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	119, // 269: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	276, // 270: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	141, // 271: flow.v1.Reply.visits:type_name -> flow.v1.VisitsChanged
-	243, // 272: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 273: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	248, // 274: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	287, // 275: flow.v1.Changed.object:type_name -> flow.v1.Object
-	248, // 276: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	287, // 277: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 278: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 279: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	182, // 280: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	185, // 281: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 282: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 283: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 284: flow.v1.Start.again:type_name -> flow.v1.Again
-	285, // 285: flow.v1.Start.code:type_name -> flow.v1.Code
-	284, // 286: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	169, // 287: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	263, // 288: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	21,  // 289: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	253, // 290: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	219, // 291: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	138, // 292: flow.v1.Start.visits:type_name -> flow.v1.Visit
-	256, // 293: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	257, // 294: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	261, // 295: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 296: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	258, // 297: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	262, // 298: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	262, // 299: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	108, // 300: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 301: flow.v1.Ended.call:type_name -> flow.v1.Call
-	209, // 302: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	272, // 303: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	271, // 304: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	293, // 305: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	274, // 306: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	274, // 307: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	275, // 308: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	275, // 309: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	275, // 310: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	241, // 311: flow.v1.VisitsChanged.Outcome.error:type_name -> flow.v1.ErrorInfo
-	281, // 312: flow.v1.VisitsChanged.Outcome.hooks:type_name -> flow.v1.VisitsChanged.Hook
-	313, // [313:313] is the sub-list for method output_type
-	313, // [313:313] is the sub-list for method input_type
-	313, // [313:313] is the sub-list for extension type_name
-	313, // [313:313] is the sub-list for extension extendee
-	0,   // [0:313] is the sub-list for field type_name
+	34,  // 102: flow.v1.ConfigureSocket.renamed_to:type_name -> flow.v1.Binding
+	135, // 103: flow.v1.Route.key:type_name -> flow.v1.KeyRules
+	93,  // 104: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
+	96,  // 105: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
+	96,  // 106: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
+	96,  // 107: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
+	96,  // 108: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
+	96,  // 109: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
+	99,  // 110: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
+	256, // 111: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	100, // 112: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
+	138, // 113: flow.v1.MovedActor.visits:type_name -> flow.v1.Visit
+	97,  // 114: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
+	98,  // 115: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
+	101, // 116: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
+	104, // 117: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
+	107, // 118: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	110, // 119: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	109, // 120: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 121: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	113, // 122: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	109, // 123: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 124: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	112, // 125: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	116, // 126: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	113, // 127: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	112, // 128: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	241, // 129: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	34,  // 130: flow.v1.RemoveSocket.renamed_to:type_name -> flow.v1.Binding
+	125, // 131: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	128, // 132: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	29,  // 133: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	66,  // 134: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	37,  // 135: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	128, // 136: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	133, // 137: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	140, // 138: flow.v1.ChangeVisits.actors:type_name -> flow.v1.ActorVisits
+	138, // 139: flow.v1.ActorVisits.visits:type_name -> flow.v1.Visit
+	282, // 140: flow.v1.VisitsChanged.actors:type_name -> flow.v1.VisitsChanged.Outcome
+	144, // 141: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	143, // 142: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	208, // 143: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	147, // 144: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	150, // 145: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
+	152, // 146: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
+	152, // 147: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
+	153, // 148: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
+	154, // 149: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
+	151, // 150: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
+	156, // 151: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
+	20,  // 152: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
+	156, // 153: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
+	20,  // 154: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
+	208, // 155: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	164, // 156: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	163, // 157: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	261, // 158: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	27,  // 159: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 160: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	162, // 161: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	162, // 162: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	162, // 163: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	161, // 164: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	63,  // 165: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	162, // 166: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 167: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 168: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 169: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	26,  // 170: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 171: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	29,  // 172: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	22,  // 173: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	285, // 174: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	174, // 175: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	8,   // 176: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 177: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 178: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	167, // 179: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	164, // 180: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	63,  // 181: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	162, // 182: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	27,  // 183: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	168, // 184: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	168, // 185: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	170, // 186: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	284, // 187: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	171, // 188: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	21,  // 189: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	29,  // 190: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	284, // 191: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	175, // 192: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	285, // 193: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	176, // 194: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 195: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	167, // 196: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	168, // 197: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	167, // 198: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	178, // 199: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	177, // 200: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	184, // 201: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 202: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	182, // 203: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	192, // 204: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	208, // 205: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	198, // 206: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	283, // 207: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	286, // 208: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	286, // 209: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	198, // 210: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	287, // 211: flow.v1.Create.object:type_name -> flow.v1.Object
+	209, // 212: flow.v1.Create.functions:type_name -> flow.v1.Function
+	272, // 213: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	208, // 214: flow.v1.Create.by:type_name -> flow.v1.By
+	210, // 215: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	284, // 216: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	288, // 217: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	289, // 218: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	290, // 219: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	291, // 220: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	287, // 221: flow.v1.Update.object:type_name -> flow.v1.Object
+	209, // 222: flow.v1.Update.functions:type_name -> flow.v1.Function
+	272, // 223: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	208, // 224: flow.v1.Update.by:type_name -> flow.v1.By
+	220, // 225: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	291, // 226: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	208, // 227: flow.v1.Delete.by:type_name -> flow.v1.By
+	292, // 228: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	208, // 229: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	208, // 230: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	208, // 231: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	291, // 232: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	260, // 233: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	208, // 234: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	241, // 235: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	218, // 236: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	209, // 237: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	219, // 238: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	293, // 239: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	293, // 240: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	220, // 241: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	208, // 242: flow.v1.Rollback.by:type_name -> flow.v1.By
+	208, // 243: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	226, // 244: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	231, // 245: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	208, // 246: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	229, // 247: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	230, // 248: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	207, // 249: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	211, // 250: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	212, // 251: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	233, // 252: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	287, // 253: flow.v1.Report.workers:type_name -> flow.v1.Object
+	271, // 254: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	294, // 255: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	271, // 256: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	239, // 257: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	295, // 258: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	239, // 259: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 260: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	242, // 261: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 262: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	241, // 263: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	246, // 264: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	247, // 265: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	249, // 266: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	250, // 267: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	244, // 268: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	245, // 269: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	259, // 270: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	119, // 271: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	276, // 272: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	141, // 273: flow.v1.Reply.visits:type_name -> flow.v1.VisitsChanged
+	243, // 274: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 275: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	248, // 276: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	287, // 277: flow.v1.Changed.object:type_name -> flow.v1.Object
+	248, // 278: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	287, // 279: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 280: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 281: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	182, // 282: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	185, // 283: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 284: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 285: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 286: flow.v1.Start.again:type_name -> flow.v1.Again
+	285, // 287: flow.v1.Start.code:type_name -> flow.v1.Code
+	284, // 288: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	169, // 289: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	263, // 290: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	21,  // 291: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	253, // 292: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	219, // 293: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	138, // 294: flow.v1.Start.visits:type_name -> flow.v1.Visit
+	256, // 295: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	257, // 296: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	261, // 297: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 298: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	258, // 299: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	262, // 300: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	262, // 301: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	108, // 302: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 303: flow.v1.Ended.call:type_name -> flow.v1.Call
+	209, // 304: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	272, // 305: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	271, // 306: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	293, // 307: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	274, // 308: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	274, // 309: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	275, // 310: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	275, // 311: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	275, // 312: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	241, // 313: flow.v1.VisitsChanged.Outcome.error:type_name -> flow.v1.ErrorInfo
+	281, // 314: flow.v1.VisitsChanged.Outcome.hooks:type_name -> flow.v1.VisitsChanged.Hook
+	315, // [315:315] is the sub-list for method output_type
+	315, // [315:315] is the sub-list for method input_type
+	315, // [315:315] is the sub-list for extension type_name
+	315, // [315:315] is the sub-list for extension extendee
+	0,   // [0:315] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }

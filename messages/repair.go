@@ -9,4 +9,6 @@ const (
 	WarningPaused   = "paused"
 	WarningExpected = "expected"
 	WarningNodeLoss = "node_loss"
+
+	WarningSubscription = "subscription" // a subscriber's backlog grows
 )

@@ -27,6 +27,7 @@ type slowPartition struct {
 	latency  time.Duration
 	stops    []messages.CallID    // the call at which each EraseCalls stops
 	stages   []uint32             // that the queries of a release return
+	sent     []uint64             // likewise
 	owned    []*messages.Erasable // the calls of any actor
 	err      error
 	log      []string
@@ -71,7 +72,7 @@ func (p *slowPartition) Query(_ context.Context, q *messages.QueryRequest) (*mes
 		return &messages.QueryResponse{Erasable: &messages.ErasablePage{Blocks: []uint64{7}, Cached: [][]byte{{8}}}}, nil
 	}
 	p.note()
-	response := &messages.QueryResponse{Release: &messages.ReleaseProgress{Stage: p.stages[0]}}
+	response := &messages.QueryResponse{Release: &messages.ReleaseProgress{Stage: p.stages[0], Sent: p.sent}}
 	p.stages = p.stages[1:]
 	return response, nil
 }
@@ -127,7 +128,7 @@ func TestAnErasureContinuesWhileItMakesProgress(t *testing.T) {
 			t.Errorf("after a failed command, got %q and %v", p.log, err)
 		}
 		// An actor can receive another call after its calls were selected.
-		p = &slowPartition{stages: []uint32{erasure.Delivered}, owned: []*messages.Erasable{{Id: b.Bytes(), Ended: true}}}
+		p = &slowPartition{stages: []uint32{erasure.Delivered, erasure.Delivered}, owned: []*messages.Erasable{{Id: b.Bytes(), Ended: true}}}
 		s, selected := p.service(), planOf(ids{a})
 		selected.source, selected.Actors = live{s}, []*selection.Actor{{Class: &selection.Class{Prefixes: []string{"shop.Cart"}}, ID: "zoe", Found: true}}
 		if err := s.delete(t.Context(), selected); err != nil || !slices.Contains(p.log, "0s calls 2") {
@@ -193,5 +194,16 @@ func TestReportsAreSortedAndOmitDeletedSinks(t *testing.T) {
 	selected.Calls[messages.CallID{1}] = &messages.Erasable{Sinks: []string{"deleted"}}
 	if got := selected.sinks(kv.NewMap()); len(got) > 0 {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAnErasureWaitsOnlyForPartitionsThatHavePostponedMessages(t *testing.T) {
+	for polls, sent := range map[int][]uint64{1: {0, 0, 9}, 3: {0, 7, 9}} {
+		synctest.Test(t, func(t *testing.T) {
+			p := &slowPartition{stages: []uint32{erasure.Delivered - 1, erasure.Delivered - 1, erasure.Delivered}, sent: sent}
+			if err := (live{p.service()}).AwaitPostponed(t.Context(), 1); err != nil || len(p.log) != polls {
+				t.Errorf("with the messages %v, the outbox was polled at %v, with the error %v", sent, p.log, err)
+			}
+		})
 	}
 }

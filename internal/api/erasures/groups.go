@@ -43,9 +43,24 @@ func (s live) Query(ctx context.Context, group messages.GroupID, q *messages.Que
 
 // AwaitDelivery waits until a partition has delivered the messages that are in its outboxes now.
 func (s live) AwaitDelivery(ctx context.Context, group messages.GroupID) error {
+	return s.awaitSent(ctx, group, new(messages.ReleaseProgress))
+}
+
+// AwaitPostponed is like AwaitDelivery for only the messages that a partition has sent to itself.
+func (s live) AwaitPostponed(ctx context.Context, group messages.GroupID) error {
+	response, err := s.Query(ctx, group, &messages.QueryRequest{Query: &messages.QueryRequest_Release{Release: new(messages.ReleaseProgress)}})
+	progress := response.GetRelease()
+	if err != nil || int(group) >= len(progress.GetSent()) || progress.Sent[group] == 0 {
+		return err
+	}
+	progress.Sent = append(make([]uint64, group), progress.Sent[group])
+	return s.awaitSent(ctx, group, progress)
+}
+
+func (s live) awaitSent(ctx context.Context, group messages.GroupID, progress *messages.ReleaseProgress) error {
 	ctx, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	for progress := new(messages.ReleaseProgress); progress.Stage < erasure.Delivered; {
+	for progress.Stage < erasure.Delivered {
 		response, err := s.Query(ctx, group, &messages.QueryRequest{Query: &messages.QueryRequest_Release{Release: progress}})
 		if err != nil {
 			return err

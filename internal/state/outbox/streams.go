@@ -31,15 +31,25 @@ func Pack(from messages.GroupID, batch []Message) (d *messages.Deliver, last uin
 	first := batch[0]
 	d = &messages.Deliver{From: uint32(from), Seq: first.Seq, Type: uint32(first.Command.Type), Command: first.Command.Body}
 	last = first.Seq
-	bytes := len(first.Command.Body)
+	bytes, calls := len(first.Command.Body), postponedCalls(from, first)
 	for _, m := range batch[1:] {
-		if bytes += len(m.Command.Body); bytes > maxParcelBytes || len(d.More) == maxParcels-1 || m.Seq != last+1 {
+		if bytes += len(m.Command.Body); bytes > maxParcelBytes || len(d.More) == maxParcels-1 || m.Seq != last+1 || calls >= messages.MaxPublishedCalls {
 			break
 		}
 		d.More = append(d.More, &messages.Parcel{Type: uint32(m.Command.Type), Command: m.Command.Body})
-		last = m.Seq
+		last, calls = m.Seq, calls+postponedCalls(from, m)
 	}
 	return d, last
+}
+
+// postponedCalls returns how many calls a message creates that a topic's partition has sent to itself, or 0.
+func postponedCalls(from messages.GroupID, m Message) uint32 {
+	if m.To != from || m.Command.Type != messages.CommandPublish {
+		return 0
+	}
+	command, _ := m.Command.Decode() // the receiver reports the error
+	publish, _ := command.(*messages.Publish)
+	return publish.GetPostponedCalls()
 }
 
 // Unpack gives the messages of a delivery, in order.

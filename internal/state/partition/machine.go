@@ -113,6 +113,7 @@ func newContext(tx kv.Tx, group messages.GroupID, now int64, recent *apply.Recen
 
 // applyCommand applies one command of the entry.
 func applyCommand(ctx *apply.Context, command proto.Message) (r messages.Result, err error) {
+	ctx.Published = apply.Published{}
 	switch m := command.(type) {
 	case *messages.Deliver:
 		return deliver(ctx, m)

@@ -8,6 +8,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/durable"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
 	"github.com/elasticcode/flow/internal/state/partition/limits"
+	"github.com/elasticcode/flow/internal/state/partition/queues"
 	"github.com/elasticcode/flow/internal/state/partition/ratelimits"
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/slots"
@@ -32,6 +33,10 @@ func removeSocket(ctx *apply.Context, r *messages.RemoveSocket) *messages.Reply 
 	k.Stage = socket.Draining
 	if r.Force {
 		k.Stage = socket.Forced
+	}
+	if to := r.RenamedTo.GetSocket(); r.RenamedTo != nil && apply.CheckID("remove", "socket", to) == nil && to != k.ID && queues.RenamedTo(ctx, to) == nil { // names form no cycle
+		k.Config = proto.CloneOf(k.Config) // the original is shared with a cache
+		k.Config.RenamedTo = r.RenamedTo
 	}
 	k.SaveConfig(ctx.Tx)
 	gates.Reconcile(ctx, k, ctx.MaxWork())

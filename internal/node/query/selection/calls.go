@@ -110,6 +110,11 @@ func (s *Selection) findChildren(ctx context.Context, parents []messages.CallID)
 			return err
 		}
 	}
+	for _, group := range s.Groups { // its topic may then have postponed a message
+		if err := s.source.AwaitPostponed(ctx, group); err != nil {
+			return err
+		}
+	}
 	if err := s.LookUp(ctx, redriven, s.add); err != nil {
 		return err
 	}

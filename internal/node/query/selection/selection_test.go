@@ -32,8 +32,9 @@ func (p *pagedSource) step() error {
 	return nil
 }
 
-func (p *pagedSource) Frozen() bool                                          { return false }
-func (p *pagedSource) AwaitDelivery(context.Context, messages.GroupID) error { return p.step() }
+func (p *pagedSource) Frozen() bool                                           { return false }
+func (p *pagedSource) AwaitPostponed(context.Context, messages.GroupID) error { return p.step() }
+func (p *pagedSource) AwaitDelivery(context.Context, messages.GroupID) error  { return p.step() }
 
 func (p *pagedSource) Query(_ context.Context, group messages.GroupID, r *messages.QueryRequest) (*messages.QueryResponse, error) {
 	if err := p.step(); err != nil {

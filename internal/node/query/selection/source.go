@@ -21,6 +21,8 @@ type Source interface {
 	Querier
 	// AwaitDelivery waits until a partition has delivered the messages that are in its outboxes now.
 	AwaitDelivery(context.Context, messages.GroupID) error
+	// AwaitPostponed is like AwaitDelivery for only the messages that a partition has sent to itself.
+	AwaitPostponed(context.Context, messages.GroupID) error
 	// Frozen reports whether the partitions cannot change.
 	Frozen() bool
 }
@@ -30,6 +32,9 @@ type Snapshots struct{ Querier }
 
 // AwaitDelivery returns immediately.
 func (Snapshots) AwaitDelivery(context.Context, messages.GroupID) error { return nil }
+
+// AwaitPostponed returns immediately.
+func (Snapshots) AwaitPostponed(context.Context, messages.GroupID) error { return nil }
 
 // Frozen returns true.
 func (Snapshots) Frozen() bool { return true }

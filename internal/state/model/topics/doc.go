@@ -15,6 +15,7 @@
 //
 //   - New code runs only after its topics know its subscriptions, and old code gets no call of a new one.
 //   - A topic receives all changes of one deployment in one Bind, so a renamed subscriber has no gap or overlap.
+//     If the old name is pruned, its shards pass the messages that still arrive to the new one.
 //   - Unless a processor is held, its bindings equal the subscriptions of its sockets.
 //   - Each subscription names an existing topic.
 //

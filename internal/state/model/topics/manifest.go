@@ -29,6 +29,7 @@ func Deploy(c Context, op string, processor *messages.Object, m *messages.Manife
 	if refusal != nil {
 		return refusal
 	}
+	before := livingSockets(c, processor.Id)
 	if refusal := follow(); refusal != nil {
 		return refusal
 	}
@@ -36,6 +37,7 @@ func Deploy(c Context, op string, processor *messages.Object, m *messages.Manife
 	if refusal != nil {
 		return refusal
 	}
+	announceRenames(c, before, livingSockets(c, processor.Id))
 	r.Deploying = false
 	if len(created) > 0 || subscribed {
 		hold(c, processor, r, created)

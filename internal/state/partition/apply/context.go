@@ -67,6 +67,8 @@ type Context struct {
 	Previous  proto.Message // the previous command
 	gaps      *gap.List     // nil until Gaps has loaded them
 
+	Published Published // by the current command, including all parcels of a Deliver
+
 	// State of the current command.
 
 	Ready     []*processor.Processor // processors that may have both a call and a credit
@@ -83,6 +85,12 @@ type Context struct {
 	Workflows []WorkflowEvent // pending workflow events, in order
 	reviews   []*review       // sockets whose exemptions may have changed
 	later     []func()        // see Later
+}
+
+// Published is the work of a command's messages to topics and queues.
+type Published struct {
+	Calls       int            // the bindings that its messages were compared with
+	Subscribers map[string]int // of the topics whose messages it has postponed, by their IDs
 }
 
 // Fail stops the replica because its state is corrupt. See codec.Fail.

@@ -103,7 +103,7 @@ func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 	}
 	m.MailboxKey = relayedKey(ctx, k, rec, m.Call.Arguments)
 	if ctx.Partition.Level >= messages.Level080 {
-		m.Plug, m.RoutingKey, m.Tick, m.CatchUp = rec.Plug, rec.RoutingKey, rec.Tick, rec.CatchUp
+		m.Plug, m.RoutingKey, m.Tick, m.CatchUp, m.BatchLimit = rec.Plug, rec.RoutingKey, rec.Tick, rec.CatchUp, rec.BatchLimit
 	}
 	if k.Config.Kind.Durable() {
 		m.Accepted = cmp.Or(inbox.Inbox(rec.Seq).Reader(ctx.Tx).Accepted, rec.Received)

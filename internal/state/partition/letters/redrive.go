@@ -143,7 +143,7 @@ func republish(ctx *apply.Context, l dead.Content, owner string, c *messages.Red
 		m.Queue, to = c.Successor, messages.GroupID(c.TopicPartition)
 	}
 	switch {
-	case to != ctx.Group:
+	case to != ctx.Group || queues.IsBusy(ctx) && queue.Load(ctx.Tx, m.Queue) != nil:
 		id = l.Redriven(to)
 		m.Id, m.CommittedTo = id.Bytes(), a.Name
 		queues.SendCommitted(ctx, m)
@@ -222,6 +222,9 @@ func valueWritten(ctx *apply.Context, l dead.Content) int64 {
 func target(ctx *apply.Context, id messages.CallID, l dead.Content, successor string) (*socket.Socket, *messages.Error) {
 	c := l.Shown()
 	if k := reruns.SocketOrSuccessor(ctx, c.Socket, successor); k != nil && k.Stage == socket.Open {
+		return k, nil
+	}
+	if k, ok := ctx.Socket(queues.RenamedTo(ctx, c.Socket).GetSocket()); ok && k.Stage == socket.Open {
 		return k, nil
 	}
 	return nil, messages.Errorf(messages.NotFound, opRedrive, "dead letter "+id.String(), "target socket %s no longer exists", c.Name)

@@ -52,6 +52,24 @@ func ownerOf(ctx *apply.Context, t *messages.Binding, id messages.CallID, args *
 	return messages.GroupID(t.Partition)
 }
 
+// toLatestName returns a copy for the subscriber that has replaced its socket, or the same copy. The copies for the
+// new name follow it in the same stream, so the order is kept.
+func toLatestName(ctx *apply.Context, c *messages.Copy) *messages.Copy {
+	if to := RenamedTo(ctx, c.Socket); to != nil {
+		return &messages.Copy{Id: c.Id, Socket: to.Socket, Name: to.Name, ActorId: c.ActorId, Problem: c.Problem}
+	}
+	return c
+}
+
+// RenamedTo returns the latest socket of a subscriber that was renamed and pruned, or nil. The partition may not
+// have its configuration yet.
+func RenamedTo(ctx *apply.Context, id string) (latest *messages.Binding) {
+	for k, ok := ctx.Socket(id); ok && k.Config.RenamedTo != nil; k, ok = ctx.Socket(latest.Socket) {
+		latest = k.Config.RenamedTo
+	}
+	return latest
+}
+
 // plantedClass returns the class of a copy's actor if the bug DeliveryByOldRoute applies to it.
 func plantedClass(ctx *apply.Context, c *messages.Copy) *move.Class {
 	if !plant.On(plant.DeliveryByOldRoute) || c.ActorId == nil {

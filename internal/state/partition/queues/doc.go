@@ -17,7 +17,7 @@
 //   - A publish reaches all matching sockets or none. It is refused if none matches, or if one is
 //     known to be full.
 //   - A topic makes a dead letter of a message that matches nobody. It never refuses one that a method or a
-//     turn has committed.
+//     turn has committed. If a command has too many, the rest wait in the partition's outbox to itself.
 //   - A copy goes to the shard that a direct call from this partition would go to.
 //   - The ID of a copy is derived from the publish and the socket, so a repeated publish creates no
 //     call.

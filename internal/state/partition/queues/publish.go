@@ -92,7 +92,8 @@ func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited
 		return nil, nil, refusal
 	}
 	bindings, isTopic := queue.Bindings(ctx.Tx, m.Queue), config.Qtype == topic.PubSub
-	if !isTopic { // a leaving subscriber gets a dead letter, because its successor may not be bound yet
+	ctx.Published.Calls += len(bindings)
+	if !isTopic { // a leaving subscriber's copy goes to its new name, or becomes a dead letter
 		bindings = slices.DeleteFunc(bindings, func(b *messages.Binding) bool { return isLeaving(ctx, b) })
 	}
 	takers, refusal := topic.Select(config, bindings, m.RoutingKey)
@@ -230,6 +231,7 @@ func Deliver(ctx *apply.Context, m *messages.Publish, c *messages.Copy) {
 		}
 		return
 	}
+	c = toLatestName(ctx, c)
 	k, ok := ctx.Socket(c.Socket)
 	if !ok {
 		k = expectSocket(ctx, c)

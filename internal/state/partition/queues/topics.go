@@ -77,6 +77,11 @@ func acceptMailed(ctx *apply.Context, m *messages.Publish) *messages.Error {
 // acceptCommitted publishes a message that its sender cannot take back. The limits of mailboxes do not
 // apply, and what the topic refuses becomes a dead letter.
 func acceptCommitted(ctx *apply.Context, m *messages.Publish) {
+	if m.PostponedCalls == 0 && (IsBusy(ctx) || hasPostponed(ctx)) {
+		postpone(ctx, m)
+		return
+	}
+	m.PostponedCalls = 0
 	id := messages.CallIDFrom(m.Id)
 	if idempotency.Known(ctx, id) {
 		if unused, ok := idempotency.ReplacementID(ctx, messages.CallIDFrom(m.Parent), id); ok {

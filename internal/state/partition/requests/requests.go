@@ -121,7 +121,7 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 	rec := calls.Accept(ctx, k, id, m.Call, call.Size(m.Call.Arguments))
 	rec.Step, rec.Hops, rec.RelayOf = m.Step, max(m.Step.GetHops(), m.Hops), m.RelayOf
 	calls.InheritKey(ctx, k, rec, m.MailboxKey)
-	rec.Plug, rec.RoutingKey, rec.Tick, rec.CatchUp = m.Plug, m.RoutingKey, m.Tick, m.CatchUp
+	rec.Plug, rec.RoutingKey, rec.Tick, rec.CatchUp, rec.BatchLimit = m.Plug, m.RoutingKey, m.Tick, m.CatchUp, m.BatchLimit
 	if rerun != nil {
 		rerun.Start(ctx, k, rec)
 		return
