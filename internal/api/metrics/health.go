@@ -121,6 +121,7 @@ func (s *Service) health(ctx context.Context, op string, names []string) (all []
 	if warnings, err = s.webhookWarnings(ctx, sc); err != nil {
 		return nil, nil, nil, err
 	}
+	var subscribers []*messages.Object
 	err = s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		paused, sockets, queues := pausedProcessors(view), sc.sockets, unservedQueues{}
 		if sc.all {
@@ -141,10 +142,18 @@ func (s *Service) health(ctx context.Context, op string, names []string) (all []
 			}
 			h.State, h.Reason = judge(a, why)
 			all, warnings = append(all, h), append(warnings, warningsOf(socket, a)...)
+			if mayFallBehind(socket, a) {
+				subscribers = append(subscribers, socket)
+			}
 		}
 		unserved = queues.report(view, now())
 		return nil
 	})
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	behind, err := r.subscriptionWarnings(ctx, subscribers, activity)
+	warnings = append(warnings, behind...)
 	slices.SortFunc(warnings, compareWarnings)
 	return all, warnings, unserved, err
 }

@@ -26,7 +26,7 @@ const warningGate = "gate"
 
 // warningOrder lists the kinds of warnings in the order of a report.
 var warningOrder = []string{messages.WarningNodeLoss, warningRejecting, messages.WarningNoMethod, messages.WarningNoVersion, warningGate, messages.WarningBlocked, messages.WarningRetrying,
-	messages.WarningStalled, messages.WarningPaused, messages.WarningExpected, messages.WarningSnoozing}
+	messages.WarningStalled, messages.WarningPaused, messages.WarningSubscription, messages.WarningExpected, messages.WarningSnoozing}
 
 func compareWarnings(a, b *messages.SocketWarning) int {
 	return cmp.Or(slices.Index(warningOrder, a.Kind)-slices.Index(warningOrder, b.Kind), cmp.Compare(a.Socket, b.Socket))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/elasticcode/flow/client"
@@ -28,6 +29,11 @@ type Work struct {
 func examineWork(ctx context.Context, net *client.Client) (w Work) {
 	w.Health, _ = net.Health(ctx, &messages.GetHealthRequest{Rows: maxSockets})
 	for _, h := range w.Health.GetSockets() {
+		if h.State == messages.HealthBacklog && slices.ContainsFunc(w.Health.Warnings, func(warning *messages.SocketWarning) bool {
+			return warning.Socket == h.Socket && warning.Kind == messages.WarningSubscription
+		}) {
+			continue // the warning also names the topic
+		}
 		if state, ok := map[string]string{messages.HealthFailing: "failed", messages.HealthBacklog: "queued"}[h.State]; ok {
 			w.Unhealthy = append(w.Unhealthy, Finding{"socket " + h.Socket, Warn, h.Reason, "flowcli ls calls --socket " + h.Socket + " --state " + state})
 		}
@@ -106,6 +112,8 @@ func fixOf(w *messages.SocketWarning) string {
 	switch w.Kind {
 	case messages.WarningPaused:
 		return "flowcli socket resume " + w.Socket
+	case messages.WarningSubscription:
+		return "flowcli explain socket " + w.Socket
 	case messages.WarningExpected:
 		return "deploy its code; if the name is wrong, run: flowcli delete socket " + w.Socket + " --force"
 	case messages.WarningNoMethod:
