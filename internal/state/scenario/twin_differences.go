@@ -23,6 +23,7 @@ var explanations = map[string]func(*mismatch) bool{
 	"filling": func(m *mismatch) bool {
 		return m.hasAny(`/batches#|its batch has`) && (m.twin.hasSpreadBatches() || m.twin.hasRetryWithoutItsKey())
 	},
+	"moving batches": func(m *mismatch) bool { return m.hasAny(`/batches#|its batch has`) && m.twin.hasMemberBehindItsKey() },
 	"settings": func(m *mismatch) bool {
 		return matches(m.extra, `^refused: .*(each shard needs a slot|both shards and a rate limit)`)
 	},
@@ -105,6 +106,13 @@ func (w *world) hasRetryWithoutItsKey() bool {
 	return slices.ContainsFunc(w.calls(), func(c *messages.Call) bool {
 		o, _ := model.Get(w.model(), messages.Kind_KIND_SOCKET, c.Socket)
 		return c.Kind.IsBatchMember() && c.Finished == 0 && c.Attempt > 0 && c.MailboxKey == "" && o.GetSocket().GetPer() != ""
+	})
+}
+
+// hasMemberBehindItsKey reports whether a call of a function with the setting batch waits until its key has moved.
+func (w *world) hasMemberBehindItsKey() bool {
+	return slices.ContainsFunc(w.calls(), func(c *messages.Call) bool {
+		return c.Kind.IsBatchMember() && c.Held == messages.Hold_HOLD_MOVING
 	})
 }
 

@@ -63,7 +63,9 @@ func (a *author) callWhere(accepts func(*messages.Call) bool) (*messages.Call, s
 }
 
 func (a *author) step() {
-	running, name := a.callWhere(func(c *messages.Call) bool { return c.State == messages.CallState_RUNNING })
+	running, name := a.callWhere(func(c *messages.Call) bool { // topicStep ends batches
+		return c.State == messages.CallState_RUNNING && len(c.Batch) == 0 && c.Kind != messages.FunctionKind_FUNCTION_BATCH
+	})
 	_, open := a.callWhere(func(c *messages.Call) bool { return c.Finished == 0 })
 	_, failed := a.callWhere(func(c *messages.Call) bool { return c.State == messages.CallState_FAILED })
 	switch n := a.random.IntN(20); {

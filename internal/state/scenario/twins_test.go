@@ -39,6 +39,8 @@ var examples = map[string]example{
 	"keys":      {0, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; submit Cart.add as=a args=ann`},
 	"batches":   {0, `deploy shop partition=1; method Cart.add; submit-batch Cart.add as=(a, b) args=ben`},
 	"filling":   {0, `deploy shop partition=1; task index batch=2; submit index as=(f, i) args=1`},
+	"moving batches": {2, `deploy shop partition=1; task digest batch=2 params=value per=user max_wait=1m; submit digest as=a named=(user=ben);
+		submit digest as=b named=(user=ben)`},
 	"settings":  {0, `deploy shop partition=1; task resize; update processor shop concurrency=2`},
 	"escapes":   {0, `deploy shop partition=1; task resize; submit resize as=i delay=1s; submit resize as=f delay=1s; update socket resize ordered; advance 2s`},
 	"reminders": {3, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; finish a; state {"n":1}; remind add after=1h; advance 1s`},

@@ -32,6 +32,8 @@ var Differences = []Difference{
 		Text: "The API method `Tasks/SubmitBatch` fails with `INVALID` if they are spread. The SDKs then send the calls one by one."},
 	{Name: "filling", Subject: "The setting [`batch`](../guides/batches.md)",
 		Text: "Without `per`, each shard fills its own batches. The retries that a moving key leaves behind run alone, and do not count toward its limits."},
+	{Name: "moving batches", Subject: "A batch that is filling when its key moves",
+		Text: "It gets no further calls, and starts after its `max_wait`. The key's new calls wait until then, and form the next batch."},
 	{Name: "settings", Subject: "`-w`, `concurrency` and the processor's `--rate-limit`",
 		Text: "Flow refuses a limit below the number of shards, and a rate limit for the whole processor."},
 	{Name: "escapes", Subject: "A new [setting that needs one shard](#add-a-setting-that-needs-one-shard)",
