@@ -35,7 +35,8 @@ func TestSubscribersGetEachMessageThroughKillsAndRaises(t *testing.T) {
 	d.Until("the latest level", Soon, func() bool { return d.Level() == messages.FeatureLevel })
 	d.deployAll()
 
-	count, random, killed := Sized(120, 10_000), rand.New(rand.NewPCG(129, 1)), 0
+	// Every seventh method fails, so the full size commits 10,000 messages.
+	count, random, killed := Sized(120, 11_667), rand.New(rand.NewPCG(129, 1)), 0
 	for i := range count {
 		d.closeAuction(i, random)
 		switch {

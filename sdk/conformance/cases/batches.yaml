@@ -44,6 +44,7 @@ one poisoned member fails alone, given retries:
     - {result: "2 in 1,2", of: b}
     - {result: "3 in 3", of: c}
     - {error: {type: Declined}, of: poison}
+    - {dead: [Declined]}
 
 a cancelled call leaves its batch:
   do:
