@@ -34,7 +34,7 @@ func removeSocket(ctx *apply.Context, r *messages.RemoveSocket) *messages.Reply 
 	if r.Force {
 		k.Stage = socket.Forced
 	}
-	if to := r.RenamedTo.GetSocket(); r.RenamedTo != nil && apply.CheckID("remove", "socket", to) == nil && to != k.ID && queues.RenamedTo(ctx, to) == nil { // names form no cycle
+	if to := r.RenamedTo.GetSocket(); to != "" && len(to) <= apply.MaxID && to != k.ID && queues.RenamedTo(ctx, to) == nil { // names form no cycle
 		k.Config = proto.CloneOf(k.Config) // the original is shared with a cache
 		k.Config.RenamedTo = r.RenamedTo
 	}
