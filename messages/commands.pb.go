@@ -13315,6 +13315,7 @@ type ActorVisits struct {
 	Visits        []*Visit               `protobuf:"bytes,4,rep,name=visits,proto3" json:"visits,omitempty"`
 	Erased        int64                  `protobuf:"varint,5,opt,name=erased,proto3" json:"erased,omitempty"`   // in a command: as in the last ActorVersion that the server has read
 	Version       uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"` // in the stored record: the partition's order at the last change
+	Stay          uint32                 `protobuf:"varint,7,opt,name=stay,proto3" json:"stay,omitempty"`       // in a command: as in that ActorVersion
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13387,6 +13388,13 @@ func (x *ActorVisits) GetErased() int64 {
 func (x *ActorVisits) GetVersion() uint64 {
 	if x != nil {
 		return x.Version
+	}
+	return 0
+}
+
+func (x *ActorVisits) GetStay() uint32 {
+	if x != nil {
+		return x.Stay
 	}
 	return 0
 }
@@ -24283,7 +24291,8 @@ func (x *MapPage) GetMore() bool {
 // Notified reports that an actor's state, maps, notifications or visits have changed.
 type Notified struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Actor         []byte                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"` // as Start.state_id; empty: any actor may have changed
+	Actor         []byte                 `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"`                           // as Start.state_id; empty: any actor may have changed
+	StateOnly     bool                   `protobuf:"varint,2,opt,name=state_only,json=stateOnly,proto3" json:"state_only,omitempty"` // only its state, maps or visits have changed, so no watcher needs to know
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -24323,6 +24332,13 @@ func (x *Notified) GetActor() []byte {
 		return x.Actor
 	}
 	return nil
+}
+
+func (x *Notified) GetStateOnly() bool {
+	if x != nil {
+		return x.StateOnly
+	}
+	return false
 }
 
 // ItemsAdded reports that a call has new items.
@@ -26489,14 +26505,15 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12,\n" +
 	"\x06actors\x18\x03 \x03(\v2\x14.flow.v1.ActorVisitsR\x06actors\x12\x18\n" +
-	"\aexpired\x18\x04 \x01(\bR\aexpired:\f\x8a\xb5\x18\b\bU\x10\x01\x18\x00 \x01\"\xb6\x01\n" +
+	"\aexpired\x18\x04 \x01(\bR\aexpired:\f\x8a\xb5\x18\b\bU\x10\x01\x18\x00 \x01\"\xca\x01\n" +
 	"\vActorVisits\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
 	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12&\n" +
 	"\x06visits\x18\x04 \x03(\v2\x0e.flow.v1.VisitR\x06visits\x12\x16\n" +
 	"\x06erased\x18\x05 \x01(\x03R\x06erased\x12\x18\n" +
-	"\aversion\x18\x06 \x01(\x04R\aversion\"\x94\x02\n" +
+	"\aversion\x18\x06 \x01(\x04R\aversion\x12\x12\n" +
+	"\x04stay\x18\a \x01(\rR\x04stay\"\x94\x02\n" +
 	"\rVisitsChanged\x126\n" +
 	"\x06actors\x18\x01 \x03(\v2\x1e.flow.v1.VisitsChanged.OutcomeR\x06actors\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x1a4\n" +
@@ -27467,9 +27484,11 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05limit\x18\a \x01(\x05R\x05limit\"J\n" +
 	"\aMapPage\x12+\n" +
 	"\aentries\x18\x01 \x03(\v2\x11.flow.v1.MapEntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"&\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"E\n" +
 	"\bNotified\x12\x14\n" +
-	"\x05actor\x18\x01 \x01(\fR\x05actor:\x04\x90\xb5\x18\x01\"&\n" +
+	"\x05actor\x18\x01 \x01(\fR\x05actor\x12\x1d\n" +
+	"\n" +
+	"state_only\x18\x02 \x01(\bR\tstateOnly:\x04\x90\xb5\x18\x01\"&\n" +
 	"\n" +
 	"ItemsAdded\x12\x12\n" +
 	"\x04call\x18\x01 \x01(\fR\x04call:\x04\x90\xb5\x18\x01\"?\n" +

@@ -8426,6 +8426,7 @@ type ActorVersionQuery struct {
 	Processor     string                 `protobuf:"bytes,1,opt,name=processor,proto3" json:"processor,omitempty"` // id
 	Class         string                 `protobuf:"bytes,2,opt,name=class,proto3" json:"class,omitempty"`         // without the processor
 	ActorId       string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`
+	Former        bool                   `protobuf:"varint,4,opt,name=former,proto3" json:"former,omitempty"` // the actor has left this partition, and may have been erased here
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8481,6 +8482,13 @@ func (x *ActorVersionQuery) GetActorId() string {
 	return ""
 }
 
+func (x *ActorVersionQuery) GetFormer() bool {
+	if x != nil {
+		return x.Former
+	}
+	return false
+}
+
 // ActorVersion is the response to an ActorVersionQuery.
 type ActorVersion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8489,8 +8497,9 @@ type ActorVersion struct {
 	Commit        string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`                                     // of its processor
 	VisitsVersion uint64                 `protobuf:"varint,4,opt,name=visits_version,json=visitsVersion,proto3" json:"visits_version,omitempty"` // changes whenever its visits do, and never returns to an earlier value
 	Visits        []*Visit               `protobuf:"bytes,5,rep,name=visits,proto3" json:"visits,omitempty"`
-	Erased        int64                  `protobuf:"varint,6,opt,name=erased,proto3" json:"erased,omitempty"` // when an actor with the same short hash was last erased, in microseconds
+	Erased        int64                  `protobuf:"varint,6,opt,name=erased,proto3" json:"erased,omitempty"` // when an actor with the same short hash was last erased in this partition, in microseconds
 	Slots         uint32                 `protobuf:"varint,7,opt,name=slots,proto3" json:"slots,omitempty"`   // how many calls its processor can run concurrently in this partition
+	Stay          uint32                 `protobuf:"varint,8,opt,name=stay,proto3" json:"stay,omitempty"`     // Stay.arrived of the actor's stay in this partition
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8574,11 +8583,19 @@ func (x *ActorVersion) GetSlots() uint32 {
 	return 0
 }
 
+func (x *ActorVersion) GetStay() uint32 {
+	if x != nil {
+		return x.Stay
+	}
+	return 0
+}
+
 // ChangesQuery waits until actors change after an index of the log. It reads a replica's memory, and no state.
 type ChangesQuery struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	After         uint64                 `protobuf:"varint,1,opt,name=after,proto3" json:"after,omitempty"`
-	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"` // milliseconds
+	Timeout       int64                  `protobuf:"varint,2,opt,name=timeout,proto3" json:"timeout,omitempty"`                            // milliseconds
+	ForWatchers   bool                   `protobuf:"varint,3,opt,name=for_watchers,json=forWatchers,proto3" json:"for_watchers,omitempty"` // omit the changes with Notified.state_only
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8625,6 +8642,13 @@ func (x *ChangesQuery) GetTimeout() int64 {
 		return x.Timeout
 	}
 	return 0
+}
+
+func (x *ChangesQuery) GetForWatchers() bool {
+	if x != nil {
+		return x.ForWatchers
+	}
+	return false
 }
 
 // ChangedActors is the response to a ChangesQuery.
@@ -12243,11 +12267,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\tR\x06offset\x12\x18\n" +
 	"\atimeout\x18\x05 \x01(\x03R\atimeout\x12!\n" +
 	"\x04stay\x18\x06 \x01(\v2\r.flow.v1.StayR\x04stay\x12\x16\n" +
-	"\x06former\x18\a \x01(\bR\x06former\"b\n" +
+	"\x06former\x18\a \x01(\bR\x06former\"z\n" +
 	"\x11ActorVersionQuery\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\tR\x05class\x12\x19\n" +
-	"\bactor_id\x18\x03 \x01(\tR\aactorId\"\xd0\x01\n" +
+	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12\x16\n" +
+	"\x06former\x18\x04 \x01(\bR\x06former\"\xe4\x01\n" +
 	"\fActorVersion\x12\x19\n" +
 	"\bstate_id\x18\x01 \x01(\fR\astateId\x12\x10\n" +
 	"\x03tag\x18\x02 \x01(\tR\x03tag\x12\x16\n" +
@@ -12255,10 +12280,12 @@ const file_messages_peer_proto_rawDesc = "" +
 	"\x0evisits_version\x18\x04 \x01(\x04R\rvisitsVersion\x12&\n" +
 	"\x06visits\x18\x05 \x03(\v2\x0e.flow.v1.VisitR\x06visits\x12\x16\n" +
 	"\x06erased\x18\x06 \x01(\x03R\x06erased\x12\x14\n" +
-	"\x05slots\x18\a \x01(\rR\x05slots\">\n" +
+	"\x05slots\x18\a \x01(\rR\x05slots\x12\x12\n" +
+	"\x04stay\x18\b \x01(\rR\x04stay\"a\n" +
 	"\fChangesQuery\x12\x14\n" +
 	"\x05after\x18\x01 \x01(\x04R\x05after\x12\x18\n" +
-	"\atimeout\x18\x02 \x01(\x03R\atimeout\"S\n" +
+	"\atimeout\x18\x02 \x01(\x03R\atimeout\x12!\n" +
+	"\ffor_watchers\x18\x03 \x01(\bR\vforWatchers\"S\n" +
 	"\rChangedActors\x12\x16\n" +
 	"\x06actors\x18\x01 \x03(\fR\x06actors\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all\x12\x18\n" +

@@ -15,6 +15,7 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/google/uuid"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api"
 	"github.com/elasticcode/flow/internal/state/kv"
@@ -30,9 +31,12 @@ import (
 type game struct {
 	*guarded
 	processor string
+	functions []*messages.Function
 	runs      atomic.Int32 // without the log
+	stored    atomic.Int32 // runs with the log
 	needsLog  atomic.Bool
 	duringRun atomic.Pointer[func()] // is called once, after a run has read the state
+	failsOnce atomic.Bool
 
 	mu    sync.Mutex
 	hooks []string
@@ -53,7 +57,11 @@ func newGame(t *testing.T, configure ...func(*api.Config)) *game {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			s.hooks = append(s.hooks, start.Function[5:]+" "+start.Subject)
+		case "Room.say":
+			done.Changes = &messages.Changes{State: []byte(`{"n":-1}`), Notifications: []string{`"said"`}}
 		case "Room.view", "Room.hand":
+			s.stored.Add(1)
+			s.interrupt()
 			done.Result, done.Failure, done.Shareable = runView(start.Function, start.State, start.Subject, start.Visits)
 		}
 	}
@@ -75,9 +83,38 @@ func newGame(t *testing.T, configure ...func(*api.Config)) *game {
 		s.Must(messages.Meta, &messages.Create{Object: &messages.Object{Id: uuid.NewString(), Name: "game." + f.Name, Kind: messages.Kind_KIND_SOCKET, Owner: "owner",
 			Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "game", Queue: "q", Function: f.Name}}}})
 	}
+	s.functions = functions
 	s.Grant("game", 2)
 	s.set(`{"n":0}`)
 	return s
+}
+
+func (s *game) interrupt() {
+	if f := s.duringRun.Swap(nil); f != nil {
+		(*f)()
+	}
+}
+
+// onQuery lets a function see each query of a partition's state, and fail it.
+func (s *game) onQuery(see func(*messages.QueryRequest) error) {
+	s.Mu.Lock()
+	defer s.Mu.Unlock()
+	s.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) { return view, see(q) }
+}
+
+// redeclare changes a method's declaration, as a deployment does.
+func (s *game) redeclare(method string, change func(*messages.Function)) {
+	s.T.Helper()
+	at := slices.IndexFunc(s.functions, func(f *messages.Function) bool { return f.Name == "Room."+method })
+	s.functions[at] = proto.CloneOf(s.functions[at])
+	change(s.functions[at])
+	s.Must(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "game", Functions: s.functions})
+}
+
+func (s *game) raiseShards() {
+	s.T.Helper()
+	s.Must(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "game", Fields: []string{"processor.shards"},
+		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Shards: 2}}}})
 }
 
 func runView(function string, state []byte, subject string, visits []*messages.Visit) (result []byte, failure *messages.Failure, shareable bool) {
@@ -108,10 +145,11 @@ func (s *game) Read(ctx context.Context, call *messages.Call) (messages.ReadFall
 		return messages.ReadFallback_FALLBACK_NO_WORKER, err
 	}
 	s.runs.Add(1)
-	if f := s.duringRun.Swap(nil); f != nil {
-		(*f)()
-	}
+	s.interrupt()
 	state := response.Read.Actors[0]
+	if s.failsOnce.Swap(false) {
+		state.State = []byte("fail")
+	}
 	call.Result, call.Error, call.Shareable = runView(call.Name, state.State, messages.SubjectOf(call.Tags), state.Visits)
 	return messages.ReadFallback_FALLBACK_NONE, nil
 }
@@ -175,6 +213,9 @@ func (p *webPage) send(format string, args ...any) {
 		p.T.Fatal(err)
 	}
 }
+
+// leave closes the WebSocket as a browser does when its page is closed.
+func (p *webPage) leave() { _ = p.conn.Close(websocket.StatusGoingAway, "") }
 
 func (p *webPage) renew(token string) (scope string) {
 	p.T.Helper()
@@ -282,6 +323,79 @@ func TestErrorsReplaceTheValueUntilTheNextChange(t *testing.T) {
 	p.await(`"unauthenticated"`)
 }
 
+func TestAFailedMethodRunsAgainWithoutAChange(t *testing.T) {
+	s := newGame(t)
+	s.failsOnce.Store(true)
+	p := s.open(s.token("ada", "")).view(1, "view")
+	p.await(`"error":"KeyError"`)
+	p.await(`"value":{"n":0}`)
+}
+
+func TestAViewHasAnErrorWhileItsMethodIsNotReadOnly(t *testing.T) {
+	s := newGame(t)
+	p := s.open(s.token("ada", "")).view(1, "view")
+	p.await(`"value":{"n":0}`)
+	s.redeclare("view", func(f *messages.Function) { f.Kind = messages.FunctionKind_FUNCTION_METHOD })
+	p.await(`{"id":1,"error":{"code":"invalid_argument"`)
+	s.redeclare("view", func(f *messages.Function) { f.Kind = messages.FunctionKind_FUNCTION_READONLY_METHOD })
+	p.await(`"value":{"n":0}`)
+	p.neverGot("last")
+	if s.stored.Load() > 0 {
+		t.Error("the view has called a method that can write")
+	}
+}
+
+func TestAViewStoresOneCallAtATimeAndOneASecond(t *testing.T) {
+	s := newGame(t)
+	s.needsLog.Store(true)
+	hasBegun, mayEnd, began := make(chan struct{}), make(chan struct{}), time.Now()
+	s.duringRun.Store(new(func() { close(hasBegun); <-mayEnd }))
+	p := s.open(s.token("ada", "")).view(1, "view")
+	<-hasBegun
+	p.await(`{}`) // a heartbeat comes after three seconds, in which no second call may start
+	if stored := s.stored.Load(); stored != 1 {
+		t.Errorf("the view has %d unfinished calls", stored)
+	}
+	close(mayEnd)
+	p.await(`"value":{"n":0}`)
+	began = time.Now()
+	for n := range 3 {
+		s.set(fmt.Sprintf(`{"n":%d}`, n+1))
+		p.await(fmt.Sprintf(`"value":{"n":%d}`, n+1))
+	}
+	if took := time.Since(began); took < 2*time.Second {
+		t.Errorf("the view has stored three calls in %v", took)
+	}
+}
+
+func TestWatchersShareTheirQueriesAndIgnoreWritesWithoutNotifications(t *testing.T) {
+	s := newGame(t)
+	const watchers, writes, request = 20, 20, `{"class": "game.Room", "actorId": "lobby", "offset": %q}`
+	offset := member(s.answers(tokenOf("right"), "Actors/Watch", fmt.Sprintf(request, ""), 200, ""), "nextOffset")
+	var queries atomic.Int32
+	s.onQuery(func(q *messages.QueryRequest) error {
+		if q.GetNotifications() != nil {
+			queries.Add(1)
+		}
+		return nil
+	})
+	var watching sync.WaitGroup
+	for range watchers {
+		watching.Go(func() { s.answers(tokenOf("right"), "Actors/Watch", fmt.Sprintf(request, offset), 200, "said") })
+	}
+	s.Eventually("a watcher waits", func() bool { return queries.Load() > 0 })
+	p := s.open(s.token("ada", "")).view(1, "view")
+	for n := range writes {
+		s.set(fmt.Sprintf(`{"n":%d}`, n+1))
+		p.await(fmt.Sprintf(`{"n":%d}`, n+1))
+	}
+	if got := queries.Load(); got > 3 { // a feed starts by reporting all actors
+		t.Errorf("%d watchers have sent %d queries during %d writes", watchers, got, writes)
+	}
+	s.answers(tokenOf("right"), "Tasks/Run", `{"socket": "game.Room.say", "data": "[\"lobby\"]"}`, 200, "")
+	watching.Wait()
+}
+
 func TestBackendsPollForTheNextResult(t *testing.T) {
 	s := newGame(t)
 	const request = `{"socket": "game.Room.view", "data": "[\"lobby\"]", "cursor": %q, "timeout": %d}`
@@ -307,11 +421,39 @@ func TestHooksFollowTheVisitsOfPages(t *testing.T) {
 	s.answers(tokenOf("admin"), "Actors/Get", `{"class": "game.Room", "actorId": "lobby"}`, 200, `"subject":"ada"`)
 	watcher := s.open(s.token("eve", "")).view(1, "here")
 	watcher.await(`"ada ada"`)
-	_ = first.conn.CloseNow()
+	first.leave()
 	watcher.await(`"value":"ada"`)
 	second.send(`{"op": "close", "id": 1}`)
 	watcher.await(`"value":""`)
 	s.awaitHooks("joined ada", "left ada")
+}
+
+func TestAPageThatReturnsPromptlyRunsNoHook(t *testing.T) {
+	for name, interrupt := range map[string]func(*webPage){
+		"lost connection": func(p *webPage) { _ = p.conn.CloseNow() },
+		"reload":          (*webPage).leave,
+		"other arguments": func(p *webPage) { p.send(`{"op": "release", "handle": 1}`) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newGame(t)
+			bob, token := s.open(s.token("bob", visits)).view(1, "here"), s.token("ada", visits)
+			bob.send(`{"op": "presence", "handle": 1, "id": 2}`)
+			bob.await(`{"id":2,"value":{}}`)
+			ada := s.open(token).view(1, "view")
+			ada.send(`{"op": "setPresence", "handle": 1, "value": 7}`)
+			bob.await(`:7}`)
+			bob.unread = nil
+			began := time.Now()
+			interrupt(ada)
+			bob.await(`{"id":2,"value":{}}`) // the node has noticed it
+			s.open(token).view(1, "here").await(`"value":"bob ada"`)
+			if took := time.Since(began); took >= 2*time.Second {
+				t.Skipf("the machine is too busy for a prompt return, which took %v", took)
+			}
+			s.open(s.token("cy", visits)).view(1, "here").await(`"value":"bob ada cy"`)
+			s.awaitHooks("joined bob", "joined ada", "joined cy")
+		})
+	}
 }
 
 func TestAServerRestoresVisitsThatALeaderHasExpired(t *testing.T) {
@@ -357,7 +499,7 @@ func TestPresenceReachesOtherVisitorsWithoutTheLog(t *testing.T) {
 	s.Eventually("the other server got the values", func() bool { return string(sent.Load().GetValues()[id]) == `{"x": 99}` })
 	s.API.ReceivePresence(&messages.Presence{Server: "other/1", Processor: s.processor, Class: "Room", ActorId: "lobby", Values: map[string][]byte{"far": []byte("7"), "unlisted": []byte("8")}})
 	bob.await(`"far":7`)
-	_ = ada.conn.CloseNow()
+	_ = ada.conn.CloseNow() // its visit lasts longer than its presence
 	bob.await(`{"id":2,"value":{"far":7}}`)
 	bob.neverGot("unlisted")
 }
@@ -384,8 +526,7 @@ func TestAViewFollowsAnActorWithoutStateToItsNewShard(t *testing.T) {
 		p.await(`{"id":1`)
 		pages = append(pages, p)
 	}
-	s.Must(messages.Meta, &messages.Update{Kind: messages.Kind_KIND_PROCESSOR, Name: "game", Fields: []string{"processor.shards"},
-		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Shards: 2}}}})
+	s.raiseShards()
 	for i, p := range pages {
 		s.answers(tokenOf("admin"), "Actors/Set", fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "state": "{\"n\":1}"}`, i), 200, "")
 		p.await(`"value":{"n":1}`)
@@ -409,6 +550,20 @@ func TestLosingAccessEndsSubscriptionsAndVisits(t *testing.T) {
 			s.awaitHooks("joined ada", "left ada")
 		})
 	}
+}
+
+func TestAVisitNeedsThePermissionForTheCurrentHooks(t *testing.T) {
+	s := newGame(t)
+	token := s.token("ada", visits)
+	visitor, watcher := s.open(token).view(1, "view"), s.open(s.token("bob", "")).view(1, "view")
+	visitor.await(`{"n":0}`)
+	watcher.await(`{"n":0}`)
+	s.answers(tokenOf("admin"), "Objects/Update", setsField("user", "right", "privileges", `["RUN_TASK game.Room.view", "RUN_TASK game.Room.say", "RUN_TASK game.Room.left"]`), 200, "")
+	visitor.await(`{"id":1,"error":{"code":"permission_denied"`)
+	s.open(token).view(1, "view").await(`{"id":1,"error":{"code":"permission_denied"`)
+	(&rooms{guarded: s.guarded}).expect(200, "", token, "POST /say", "") // a call is no visit
+	watcher.await(`{"n":-1}`)
+	s.awaitHooks("joined ada", "left ada")
 }
 
 func TestARenewalKeepsSubscriptionsOnlyForTheSameSubject(t *testing.T) {
@@ -446,6 +601,52 @@ func TestAnErasureEndsSubscriptionsWithoutHooks(t *testing.T) {
 	s.set(`{"n":1}`)
 	s.open(s.token("cy", visits)).view(1, "here").await(`"value":"cy"`)
 	s.awaitHooks("joined ada", "joined cy")
+}
+
+func TestAnErasureEndsSubscriptionsAlthoughTheActorThenChangesItsShard(t *testing.T) {
+	conditions.Skip(t, conditions.CannotHaveShards, conditions.Sharded)
+	s := newGame(t)
+	const rooms = 8 // some of them change their owner
+	var pages []*webPage
+	for i := range rooms {
+		s.answers(tokenOf("admin"), "Actors/Set", fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "state": "{}"}`, i), 200, "")
+		request := fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "methods": ["view"], "subject": "ada", "visit": %t}`, i, i%2 == 0)
+		p := s.open(member(s.answers(tokenOf("right"), "Access/CreateScopedToken", request, 200, "flow_scoped_"), "token")).view(1, "view")
+		p.await(`{"id":1,"value"`)
+		pages = append(pages, p)
+	}
+	hooks := slices.Repeat([]string{"joined ada"}, rooms/2)
+	s.awaitHooks(hooks...)
+	s.Workers.Wait()
+	s.onQuery(func(q *messages.QueryRequest) error {
+		if q.GetActorVersion() != nil {
+			return messages.Unavailable
+		}
+		return nil
+	})
+	for i := range rooms {
+		s.Must(s.partitions()[0], &messages.EraseActor{Processor: s.processor, Class: "Room", ActorId: fmt.Sprint("room", i)})
+	}
+	s.raiseShards()
+	s.onQuery(func(*messages.QueryRequest) error { return nil })
+	for _, p := range pages {
+		p.await(`"the actor was erased"},"last":true`)
+	}
+	s.awaitHooks(hooks...)
+}
+
+func TestTheStatusOfADroppedCallIsNotFound(t *testing.T) {
+	s := newGame(t)
+	s.answers(tokenOf("admin"), "Objects/Update", setsField("socket", "game.Room.say", "keep_calls", "1"), 200, "")
+	const say = `{"socket": "game.Room.say", "data": "[\"lobby\"]"}`
+	id := member(s.answers(tokenOf("admin"), "Tasks/Run", say, 200, ""), "id")
+	token := member(s.answers(tokenOf("admin"), "Access/CreateScopedToken", fmt.Sprintf(`{"call": %q}`, id), 200, ""), "token")
+	for range 3 {
+		s.answers(tokenOf("admin"), "Tasks/Run", say, 200, "")
+	}
+	p := s.open(token)
+	p.send(`{"op": "status", "handle": 1, "id": 1}`)
+	p.await(`{"id":1,"error":{"code":"not_found"`)
 }
 
 func TestPagesFollowAStatusAndMetrics(t *testing.T) {
@@ -597,8 +798,20 @@ func TestAStoppingNodeLetsPagesReconnectFirst(t *testing.T) {
 	p.await(`"ada"`)
 	s.Stop()
 	p.await(`{"reconnect":true}`)
-	_ = p.conn.CloseNow()
+	p.leave()
 	s.awaitHooks("joined ada", "left ada")
+}
+
+func TestAStoppingNodeKeepsTheVisitsOfPagesThatHaveNotReconnected(t *testing.T) {
+	s := newGame(t)
+	p := s.open(s.token("ada", visits)).view(1, "here")
+	p.await(`"ada"`)
+	s.Stop()
+	if err := <-s.Stopped; err != nil {
+		t.Fatal(err)
+	}
+	s.Workers.Wait()
+	s.awaitHooks("joined ada")
 }
 
 func TestAWebSocketWithoutATokenIsClosed(t *testing.T) {

@@ -9,10 +9,12 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/coder/websocket"
 
 	"github.com/elasticcode/flow/internal/testsupport/conditions"
+	"github.com/elasticcode/flow/sim/chaos"
 )
 
 // livePage is the WebSocket of an end user.
@@ -108,11 +110,42 @@ func TestLiveActorsInEachLanguage(t *testing.T) {
 			l.CLI("update", "socket", "rooms.Room.who", "--rate-limit", "1000/s")
 			checkCallers(`"args": {"way": %q}`)
 		}
-		l.Must(bob.conn.CloseNow())
+		l.Must(bob.conn.Close(websocket.StatusGoingAway, ""))
 		ada.awaitView("+adaada +bobbob -bob/ada")
 		l.Must(ada.conn.CloseNow())
 		if got := l.openPage(l.Run(app+".metrics", "", "finished").GetResult()).subscribe(`"op": "metrics"`); !strings.Contains(got, app+".token") {
 			t.Errorf("%s: the metrics are %s", app, got)
 		}
 	}
+	checkSubscriptionsEndInTime(m, l)
+}
+
+// checkSubscriptionsEndInTime revokes the creator of one page's token, and erases the actor of another page.
+func checkSubscriptionsEndInTime(m goModule, l *lab) {
+	l.CLI("add", "user", "-n", "web", "--service")
+	l.CLI("add", "privilege", "-u", "web", "-n", "RUN_TASK", "--on", "halls")
+	const create = "flowcli token add --actor halls.Room/study --methods view --visit --subject "
+	open := func(command string) *livePage {
+		token, err := m.command(command).Output()
+		l.Must(err)
+		return l.openPage(fmt.Sprintf("%q", strings.TrimSpace(string(token))))
+	}
+	ada := open(create + "ada")
+	ada.awaitView("+adaada/ada")
+	bob := open("FLOW_TOKEN=$(flowcli token add -u web) " + create + "bob")
+	bob.awaitView("+adaada +bobbob/ada bob")
+	endsAfter := func(p *livePage, code string, command ...string) {
+		l.CLI(command...)
+		began, got := time.Now(), p.next()
+		for !strings.HasPrefix(got, "error") { // an earlier result
+			got = p.next()
+		}
+		if took := time.Since(began); !strings.Contains(got, code) || took > chaos.SpeedTarget(time.Second) {
+			l.T.Errorf("%v after %q, the subscription has ended with %s", took, command, got)
+		}
+	}
+	endsAfter(bob, "unauthenticated", "token", "revoke", "--all", "-u", "web")
+	ada.awaitView("+adaada +bobbob -bob/ada")
+	endsAfter(ada, "the actor was erased", "erase", "--actor", "halls.Room/study", "--reason", "test", "--yes")
+	open(create + "cy").awaitView("+cycy/cy") // no hook has run for ada
 }

@@ -133,6 +133,7 @@ func (h *Holder) Retain(ctx context.Context, access string, lost func(error)) (s
 const (
 	StreamAccess  = ""       // to an actor's notifications, or to a call
 	VisitAccess   = ".visit" // no method has a dot in its name
+	HookAccess    = ".hooks" // to the current hooks of the class, which a visit calls
 	MetricsAccess = ".metrics"
 )
 
@@ -155,8 +156,11 @@ func (h *Holder) allowCreator(ctx context.Context, access string) error {
 	if !h.includes(access) {
 		return messages.Errorf(messages.Denied, "call", "", "the request is outside the scope of its token")
 	}
-	if access == MetricsAccess {
+	switch access {
+	case MetricsAccess:
 		return g.allowMetrics(ctx, who, h.MetricsQuery())
+	case HookAccess:
+		return g.allowHooks(ctx, who, &h.Scope, messages.Denied)
 	}
 	method, need := h.methodFor(access), h.streamNeed()
 	if method != "" {
@@ -176,7 +180,7 @@ func (s *Scope) includes(access string) bool {
 	switch access {
 	case StreamAccess:
 		return s.Watch || s.Call != ""
-	case VisitAccess:
+	case VisitAccess, HookAccess:
 		return s.Visit
 	case MetricsAccess:
 		return s.Metrics != nil
@@ -199,6 +203,27 @@ func (s *Scope) methodFor(access string) string {
 func (g *Guard) allowMetrics(ctx context.Context, who *identity, q *messages.QueryMetricsRequest) error {
 	rule, _ := access.Of(messagesconnect.MetricsWatchProcedure)
 	return g.checkNeeds(ctx, who, rule.Needs(q))
+}
+
+// allowHooks returns an error of the given kind unless an identity may call the current hooks of a scope's class.
+func (g *Guard) allowHooks(ctx context.Context, who *identity, s *Scope, refusal messages.KindError) error {
+	var hooks map[string]string
+	if err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		if processor, ok := model.Get(view, messages.Kind_KIND_PROCESSOR, s.Processor); ok {
+			hooks = model.Hooks(view, processor, s.Class)
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	for _, socket := range hooks {
+		if err := g.has(ctx, who, runNeed(socket)); errors.Is(err, messages.NotFound) {
+			return messages.Errorf(refusal, "visit", "", "%s lacks the permission RUN_TASK on a hook of the class %.200s, which a visit would call", who.Name, s.Class)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkTarget returns an error if the actor's processor or the method's socket was deleted or replaced.

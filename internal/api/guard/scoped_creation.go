@@ -54,7 +54,7 @@ func checkScopeRequest(m *messages.CreateScopedTokenRequest) error {
 	case strings.ContainsFunc(m.Subject, unicode.IsControl):
 		return invalidScope("the subject contains a control character")
 	case m.Call != "" && isForActor:
-		return invalidScope("a token for a call cannot have an actor, methods or watch")
+		return invalidScope("a token for a call cannot have an actor, methods, watch or visit")
 	case m.Metrics != nil && (isForActor || m.Call != ""):
 		return invalidScope("a token for metrics cannot have an actor or a call")
 	case m.Metrics.GetUntil() != 0:
@@ -160,13 +160,8 @@ func (g *Guard) resolveActor(ctx context.Context, who *identity, m *messages.Cre
 			return invalidScope("the method %.200s.%.200s is a hook, which only Flow calls", m.Class, method).WithHint("remove it from the methods, and specify visit")
 		}
 	}
-	for _, socket := range hooks {
-		if !m.Visit {
-			break
-		}
-		if err := g.has(ctx, who, runNeed(socket)); errors.Is(err, messages.NotFound) {
-			return messages.Errorf(messages.NotFound, opScoped, "", "%s lacks the permission RUN_TASK on a hook of the class %.200s, which a visit would call", who.Name, m.Class)
-		} else if err != nil {
+	if m.Visit {
+		if err := g.allowHooks(ctx, who, scope, messages.NotFound); err != nil {
 			return err
 		}
 	}

@@ -159,7 +159,7 @@ func (r *modelRun) deleted(result messages.Result) {
 func (r *modelRun) wake(result messages.Result) {
 	for _, effect := range partitiontest.EffectsOf[*messages.Notified](result.Effects) {
 		for _, w := range r.watchers {
-			if w.waitsFor != nil && bytes.Equal(w.waitsFor[0].Bytes(), effect.Actor) {
+			if w.waitsFor != nil && !effect.StateOnly && bytes.Equal(w.waitsFor[0].Bytes(), effect.Actor) {
 				w.waitsFor = nil
 			}
 		}

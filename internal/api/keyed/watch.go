@@ -54,7 +54,7 @@ func (s *Actors) await(ctx context.Context, at watched, deadline time.Time, foun
 	if err != nil {
 		return nil, err
 	}
-	follower := s.Hub.NewFollower()
+	follower := s.Hub.NewWatcher()
 	defer follower.Close()
 	from, err := c.parseOffset(at.id, at.offset)
 	for isFirst := true; err == nil; isFirst = false {

@@ -16,11 +16,7 @@ import (
 const (
 	checkInterval = 20 * time.Millisecond // between two reads of an actor's version
 	maxCheckPause = 2 * time.Second       // after failed ones
-	maxClockSkew  = time.Minute
 )
-
-// ErrErased ends the subscriptions of an actor that was erased.
-var ErrErased = messages.Errorf(messages.NotFound, op, "", "the actor was erased")
 
 // Actor names an actor.
 type Actor struct {
@@ -49,7 +45,7 @@ type actor struct {
 func (h *Hub) actor(name Actor) *actor {
 	a := h.actors[name]
 	if a == nil {
-		a = &actor{Actor: name, hub: h, follower: h.NewFollower(), groups: map[string]*group{}}
+		a = &actor{Actor: name, hub: h, follower: h.newFollower(false), groups: map[string]*group{}}
 		h.actors[name] = a
 		h.start(a.run)
 	}
@@ -115,16 +111,19 @@ func (a *actor) check() error {
 	if err != nil {
 		return err
 	}
-	response, partition, err := class.ReadActor(ctx, h.query, a.ID, &messages.QueryRequest{Query: &messages.QueryRequest_ActorVersion{
-		ActorVersion: &messages.ActorVersionQuery{Processor: a.Processor, Class: a.Class, ActorId: a.ID}}})
+	response, partition, err := class.ReadActor(ctx, h.query, a.ID, a.versionQuery(false))
 	if err != nil {
 		return err
 	}
 	found := response.GetActorVersion()
+	isErased, err := a.wasErased(ctx, class, found)
+	if err != nil {
+		return err
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	a.follower.follow(partition, messages.CallIDFrom(found.StateId), response.Index)
-	if a.wasErased(found) {
+	if isErased {
 		a.end(ErrErased)
 	}
 	isDeployed := a.stored != nil && a.stored.Commit != found.Commit
@@ -137,6 +136,11 @@ func (a *actor) check() error {
 	return nil
 }
 
+func (a *actor) versionQuery(former bool) *messages.QueryRequest {
+	return &messages.QueryRequest{Query: &messages.QueryRequest_ActorVersion{
+		ActorVersion: &messages.ActorVersionQuery{Processor: a.Processor, Class: a.Class, ActorId: a.ID, Former: former}}}
+}
+
 // versionOf returns a text that changes with all that a view depends on. An actor without state may have had one
 // in between, so its version includes the log's index.
 func versionOf(v *messages.ActorVersion, index uint64) string {
@@ -144,15 +148,6 @@ func versionOf(v *messages.ActorVersion, index uint64) string {
 		index = 0
 	}
 	return fmt.Sprintf("%x %s %d %s %d", v.StateId, v.Tag, index, v.Commit, v.VisitsVersion)
-}
-
-// wasErased reports whether the actor was erased since the last check. The time of an erasure can belong to another
-// actor, so this one must also have lost its state or its visits.
-func (a *actor) wasErased(found *messages.ActorVersion) bool {
-	if a.stored == nil || found.Erased == a.stored.Erased || found.Erased < a.checkedAt.Add(-maxClockSkew).UnixMicro() {
-		return false
-	}
-	return found.Tag == "" && len(found.Visits) == 0 || a.hasLostVisits(found.Visits)
 }
 
 // end ends all subscriptions and visits with an error, and forgets their results.

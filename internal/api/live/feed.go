@@ -20,23 +20,33 @@ const (
 
 // A feed follows the changes of one partition, while it has followers.
 type feed struct {
-	partition messages.GroupID
+	feedKey
 	through   uint64    // the followers have been woken for the changes up to this index
 	confirmed time.Time // they have been woken for all commits before this time
 	followers map[messages.CallID]map[*Follower]struct{}
+}
+
+type feedKey struct {
+	partition   messages.GroupID
+	forWatchers bool // it omits the changes of a state alone
 }
 
 // A Follower is woken when one actor may have changed.
 type Follower struct {
 	Changed chan struct{} // has a value after a change
 
-	hub   *Hub
-	feed  *feed // nil before the first Follow
-	actor messages.CallID
+	hub       *Hub
+	isWatcher bool
+	feed      *feed // nil before the first Follow
+	actor     messages.CallID
 }
 
-// NewFollower returns a follower without an actor. The caller must call Close.
-func (h *Hub) NewFollower() *Follower { return &Follower{Changed: make(chan struct{}, 1), hub: h} }
+// NewWatcher returns a follower without an actor, which needs only its notifications. The caller must call Close.
+func (h *Hub) NewWatcher() *Follower { return h.newFollower(true) }
+
+func (h *Hub) newFollower(isWatcher bool) *Follower {
+	return &Follower{Changed: make(chan struct{}, 1), hub: h, isWatcher: isWatcher}
+}
 
 // Follow wakes the follower for the changes after an index, at which the caller has read the actor. stateID is as
 // in messages.Notified.
@@ -52,10 +62,10 @@ func (f *Follower) follow(partition messages.GroupID, actor messages.CallID, ind
 		return
 	}
 	f.leave()
-	h := f.hub
-	if f.feed, f.actor = h.feeds[partition], actor; f.feed == nil {
-		created := &feed{partition: partition, through: index, confirmed: time.Now(), followers: map[messages.CallID]map[*Follower]struct{}{}}
-		f.feed, h.feeds[partition] = created, created
+	h, key := f.hub, feedKey{partition, f.isWatcher}
+	if f.feed, f.actor = h.feeds[key], actor; f.feed == nil {
+		created := &feed{feedKey: key, through: index, confirmed: time.Now(), followers: map[messages.CallID]map[*Follower]struct{}{}}
+		f.feed, h.feeds[key] = created, created
 		h.start(func() { h.runFeed(created) })
 	}
 	if f.feed.followers[actor] == nil {
@@ -103,7 +113,7 @@ func (h *Hub) keepsFeed(f *feed) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if len(f.followers) == 0 {
-		delete(h.feeds, f.partition)
+		delete(h.feeds, f.feedKey)
 	}
 	return len(f.followers) > 0
 }
@@ -113,7 +123,7 @@ func (h *Hub) queryChanges(f *feed, wait time.Duration) (_ *messages.ChangedActo
 	ctx, cancel := context.WithTimeout(h.ctx, queryTimeout)
 	defer cancel()
 	q := &messages.QueryRequest{Group: uint32(f.partition), Query: &messages.QueryRequest_Changes{
-		Changes: &messages.ChangesQuery{After: f.through, Timeout: max(wait, confirmWait).Milliseconds()}}}
+		Changes: &messages.ChangesQuery{After: f.through, Timeout: max(wait, confirmWait).Milliseconds(), ForWatchers: f.forWatchers}}}
 	if wait <= 0 {
 		if q.Index, err = h.config.Cluster.ReadIndex(ctx, f.partition); err != nil {
 			return nil, err

@@ -54,7 +54,7 @@ type Hub struct {
 	tasks  sync.WaitGroup
 
 	mu      sync.Mutex
-	feeds   map[messages.GroupID]*feed
+	feeds   map[feedKey]*feed
 	actors  map[Actor]*actor
 	sockets map[string]*socket // by ID
 	slots   map[string]*slots  // by the processor's ID
@@ -67,7 +67,7 @@ type Hub struct {
 
 // New returns a hub. The caller must call Close.
 func New(config Config) *Hub {
-	h := &Hub{config: config, server: string(config.Node) + "/" + rand.Text()[:10], feeds: map[messages.GroupID]*feed{}, actors: map[Actor]*actor{},
+	h := &Hub{config: config, server: string(config.Node) + "/" + rand.Text()[:10], feeds: map[feedKey]*feed{}, actors: map[Actor]*actor{},
 		sockets: map[string]*socket{}, slots: map[string]*slots{}, senders: map[messages.GroupID]*sender{}, sources: map[string]*source{}}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	return h
@@ -76,9 +76,10 @@ func New(config Config) *Hub {
 // Server returns the name that the hub's visits have in the field messages.Visit.Server.
 func (h *Hub) Server() string { return h.server }
 
-// Close stops the hub. It first waits briefly until the partitions know of the visits that have ended.
+// Close stops the hub. It first waits briefly until the partitions know of the visits that have ended. The
+// others stay until a leader expires them, so their pages have time to reconnect.
 func (h *Hub) Close() {
-	for deadline := time.Now().Add(closeTimeout); h.hasStoredVisits() && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(closeTimeout); h.hasDepartures() && time.Now().Before(deadline); {
 		time.Sleep(checkInterval)
 	}
 	h.mu.Lock()

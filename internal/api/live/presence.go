@@ -28,13 +28,13 @@ type presence struct {
 }
 
 // SetPresence replaces the visit's presence with valid JSON. null removes it.
-func (v *Visit) SetPresence(value []byte) {
-	v.hub.locked(func() {
-		if v.presence = value; v.publisher != nil {
-			v.actor.sentAt = time.Time{}
-			v.actor.flushAt(time.Now())
-		}
-	})
+func (v *Visit) SetPresence(value []byte) { v.hub.locked(func() { v.setPresence(value) }) }
+
+func (v *Visit) setPresence(value []byte) {
+	if v.presence = value; v.publisher != nil {
+		v.actor.sentAt = time.Time{}
+		v.actor.flushAt(time.Now())
+	}
 }
 
 // ReceivePresence handles the values that another server has sent.

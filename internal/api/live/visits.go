@@ -27,6 +27,7 @@ type Visit struct {
 	onHook   func(messages.CallID)
 	presence []byte // JSON; nil if none was set
 	isStored bool   // a partition has accepted it
+	isLeft   bool   // its page is gone, and it only waits for the subject's return
 }
 
 // visitors is the part of an actor that concerns its visits on this server.
@@ -47,9 +48,29 @@ func (h *Hub) Visit(name Actor, subject string, onHook func(messages.CallID), no
 	if v.publisher = v; a.visits == nil {
 		a.visits, a.departed = map[string]*Visit{}, map[string]*Visit{}
 	}
+	for _, other := range a.visits {
+		if other.isLeft && other.subject == subject {
+			other.detach()
+		}
+	}
 	a.visits[v.ID] = v
 	a.requestCheck()
 	return v
+}
+
+// CloseAfter removes the visit's presence, and ends the visit after a pause. If its subject visits the actor through
+// this server before then, the new visit replaces it, so that no hook runs.
+func (v *Visit) CloseAfter(pause time.Duration) {
+	if pause == 0 {
+		v.Close()
+		return
+	}
+	v.hub.locked(func() {
+		if v.isLeft = true; v.presence != nil {
+			v.setPresence([]byte("null"))
+		}
+	})
+	time.AfterFunc(pause, v.Close)
 }
 
 func (v *Visit) remove(*Subscription) {
@@ -77,11 +98,12 @@ func (a *actor) hasStoredVisits() bool {
 	return a.isUncertain || slices.ContainsFunc(a.stored.GetVisits(), func(v *messages.Visit) bool { return v.Server == a.hub.server })
 }
 
-func (h *Hub) hasStoredVisits() bool {
+// hasDepartures reports whether a partition may list a visit that has ended.
+func (h *Hub) hasDepartures() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, a := range h.actors {
-		if a.hasStoredVisits() {
+		if len(a.departed) > 0 && a.hasStoredVisits() {
 			return true
 		}
 	}
@@ -103,7 +125,7 @@ func (a *actor) hasLostVisits(list []*messages.Visit) bool {
 // That also restores the visits that a leader has expired by mistake.
 func (a *actor) wantedVisits() *messages.ActorVisits {
 	listed := a.ownIDs(a.stored.Visits)
-	wanted, differs := &messages.ActorVisits{Processor: a.Processor, Class: a.Class, ActorId: a.ID, Erased: a.stored.Erased}, len(listed) != len(a.visits)
+	wanted, differs := &messages.ActorVisits{Processor: a.Processor, Class: a.Class, ActorId: a.ID, Erased: a.stored.Erased, Stay: a.stored.Stay}, len(listed) != len(a.visits)
 	for id, v := range a.visits {
 		wanted.Visits = append(wanted.Visits, &messages.Visit{Id: id, Subject: v.subject})
 		v.isStored, differs = listed[id], differs || !listed[id]

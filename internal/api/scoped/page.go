@@ -42,6 +42,7 @@ type page struct {
 	heard     atomic.Int64 // when the last frame or pong arrived, as the time since opened
 	opened    time.Time
 	isPinging atomic.Bool
+	isSilent  atomic.Bool // it was closed for that reason
 
 	handles map[uint32]*handle // only the reading goroutine uses it
 
@@ -49,7 +50,8 @@ type page struct {
 	mu            sync.Mutex
 	subscriptions map[uint32]*subscription
 	visits        map[visitKey]*visit
-	unusedSince   time.Time // zero while there are subscriptions
+	unusedSince   time.Time     // zero while there are subscriptions
+	grace         time.Duration // of the visits that end from now on
 }
 
 // A handle is the current token of one open() in the page.
@@ -61,7 +63,7 @@ type handle struct {
 
 func newPage(s *Service, conn *websocket.Conn) *page {
 	now := time.Now()
-	p := &page{service: s, conn: conn, opened: now, unusedSince: now, handles: map[uint32]*handle{}, subscriptions: map[uint32]*subscription{}}
+	p := &page{service: s, conn: conn, opened: now, unusedSince: now, grace: leaveGrace, handles: map[uint32]*handle{}, subscriptions: map[uint32]*subscription{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.out.page, p.out.began = p, now
 	conn.SetReadLimit(maxFrame)
@@ -84,6 +86,10 @@ func (p *page) serve() {
 	for allowed := time.Now(); ; {
 		_, data, err := p.conn.Read(context.Background())
 		if err != nil {
+			grace := p.graceAfter(err)
+			p.mu.Lock()
+			p.grace = grace
+			p.mu.Unlock()
 			return
 		}
 		now := time.Now()
@@ -138,7 +144,7 @@ func (p *page) setToken(ctx context.Context, r *request) handleFrame {
 		err = errSubscriptions
 	}
 	if err != nil {
-		return handleFrame{Handle: r.Handle, Error: refusalOf(err)}
+		return handleFrame{Handle: r.Handle, Error: forPage(refusalOf(err))}
 	}
 	scope := scopeOf(holder)
 	if h == nil || h.scope != scope {
@@ -204,6 +210,7 @@ func (p *page) tick(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.unusedSince.IsZero() && now.Sub(p.unusedSince) >= unusedTimeout || isWriting && age >= blockedTimeout || silence >= silentTimeout {
+		p.isSilent.Store(silence >= silentTimeout)
 		p.close()
 		return
 	}

@@ -37,6 +37,7 @@ var (
 	errHistory   = &refusal{http.StatusNotFound, "not_found", "the token cannot read from this offset; watch without an offset, or create the token with history"}
 	errConflict  = &refusal{http.StatusConflict, "already_exists", "the idempotency key was used with other arguments, or the method does not accept calls"}
 
+	errPageToken     = &refusal{http.StatusUnauthorized, "unauthenticated", "the scoped token is invalid, expired or revoked"}
 	errOperation     = &refusal{http.StatusBadRequest, "invalid_argument", "the frame has an unknown operation"}
 	errLive          = &refusal{http.StatusBadRequest, "invalid_argument", "a live read needs a read-only method, and arguments that match its parameters"}
 	errQuery         = &refusal{http.StatusBadRequest, "invalid_argument", "the token's query of metrics is invalid"}
@@ -96,6 +97,14 @@ func refusalOf(err error) *refusal {
 		return errInternal
 	}
 	return errUnavailable
+}
+
+// forPage omits the advice that applies only to HTTP.
+func forPage(r *refusal) *refusal {
+	if r == errToken {
+		return errPageToken
+	}
+	return r
 }
 
 func (r *refusal) write(w http.ResponseWriter) {

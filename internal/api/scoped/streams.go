@@ -8,10 +8,13 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/elasticcode/flow/internal/api/endpoints"
 	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/live"
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -25,10 +28,10 @@ const (
 
 // stream writes server-sent events.
 type stream struct {
-	w       http.ResponseWriter
-	pending strings.Builder
-	begun   bool
-	flushed time.Time
+	w        http.ResponseWriter
+	pending  strings.Builder
+	begun    bool
+	progress string // the last that was added
 }
 
 // add buffers an event, without its empty fields. data is JSON, whose line breaks are only whitespace.
@@ -42,11 +45,19 @@ func (s *stream) add(name, id, data string) {
 	s.pending.WriteString("\n")
 }
 
+// addProgress buffers a call's progress, unless it is empty or unchanged.
+func (s *stream) addProgress(text string) {
+	if text != "" && text != s.progress {
+		s.progress = text
+		s.add("progress", "", text)
+	}
+}
+
 // flush sends the buffered events, and reports whether the client is still connected.
 func (s *stream) flush() bool {
 	defer s.pending.Reset()
 	s.w.Header().Set("X-Accel-Buffering", "no") // nginx would buffer the events
-	s.begun, s.flushed = true, time.Now()
+	s.begun = true
 	return endpoints.SendEvents(s.w, s.pending.String())
 }
 
@@ -70,7 +81,7 @@ func (s *Service) follow(events *stream, r *http.Request, holder *guard.Holder, 
 	case offset == finalEventID: // this status stops EventSource from reconnecting
 		events.w.WriteHeader(http.StatusNoContent)
 	case holder.Call != "":
-		err = s.followCall(r.Context(), events, holder.Call, offset)
+		err = s.followCall(r.Context(), events, holder.Credential(), holder.Call, offset)
 	default:
 		err = s.watchActor(r.Context(), events, holder, offset)
 	}
@@ -105,37 +116,39 @@ func (s *Service) watchActor(ctx context.Context, events *stream, holder *guard.
 	}
 }
 
-// followCall sends a call's items and progress, and then its outcome. An event's ID counts the items so far.
-func (s *Service) followCall(ctx context.Context, events *stream, id, offset string) (err error) {
-	m := &messages.ItemsRequest{Id: id, Timeout: 1}
-	if m.Offset, err = strconv.ParseUint(cmp.Or(offset, "0"), 10, 63); err != nil {
+// followCall sends a call's items and progress, and then its outcome. An event's ID counts the items so far. The
+// streams with the same credential share one poll of the progress.
+func (s *Service) followCall(ctx context.Context, events *stream, credential, id, offset string) error {
+	sent, err := strconv.ParseUint(cmp.Or(offset, "0"), 10, 63)
+	if err != nil {
 		return errOffset
 	}
-	var polled time.Time
-	for progress := ""; ; m.Timeout = progressInterval.Milliseconds() {
-		page, err := s.backend.Items.call(ctx, m)
-		if err = cmp.Or(err, ctx.Err()); err != nil {
-			return err
-		}
-		for _, item := range page.Items {
-			m.Offset++
-			events.add("item", strconv.FormatUint(m.Offset, 10), item)
-		}
-		if page.Ended || len(page.Items) == 0 || time.Since(polled) >= progressInterval {
-			call, err := s.backend.GetCall.call(ctx, &messages.GetCallRequest{Id: id, Progress: true})
-			if polled = time.Now(); err != nil {
-				return err
+	first := s.readItems(ctx, id, sent, time.Millisecond)
+	pages, changed := make(chan itemPage, 1), make(chan struct{}, 1)
+	ctx, cancel := context.WithCancel(ctx)
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	defer cancel()
+	progress := s.followProgress(ctx, credential, id, func() { wake.Up(changed) })
+	defer progress.Close()
+	for pages <- first; ; {
+		select {
+		case <-changed:
+			events.addProgress(progress.Latest().Value)
+		case page := <-pages:
+			if page.err != nil {
+				return page.err
 			}
-			if text := progressJSON(call.Progress); text != "" && text != progress {
-				progress = text
-				events.add("progress", "", text)
+			for _, item := range page.Items {
+				sent++
+				events.add("item", strconv.FormatUint(sent, 10), item)
 			}
-		}
-		if page.Ended {
-			return s.sendOutcome(ctx, events, id)
-		}
-		if time.Since(events.flushed) >= heartbeatInterval {
-			events.add("", strconv.FormatUint(m.Offset, 10), "")
+			if page.Ended {
+				return s.sendOutcome(ctx, events, id)
+			} else if len(page.Items) == 0 { // a heartbeat
+				events.add("", strconv.FormatUint(sent, 10), "")
+			}
+			reading.Go(func() { pages <- s.readItems(ctx, id, sent, heartbeatInterval) })
 		}
 		if events.pending.Len() > 0 && !events.flush() {
 			return nil
@@ -143,7 +156,38 @@ func (s *Service) followCall(ctx context.Context, events *stream, id, offset str
 	}
 }
 
+type itemPage struct {
+	*messages.ItemsResponse
+	err error
+}
+
+// readItems waits until a call has items after an offset, or has ended.
+func (s *Service) readItems(ctx context.Context, id string, offset uint64, wait time.Duration) itemPage {
+	page, err := s.backend.Items.call(ctx, &messages.ItemsRequest{Id: id, Offset: offset, Timeout: wait.Milliseconds()})
+	return itemPage{page, cmp.Or(err, ctx.Err())}
+}
+
+// followProgress follows the result of readProgress.
+func (s *Service) followProgress(ctx context.Context, credential, id string, notify func()) *live.Subscription {
+	return s.backend.Hub.Follow(ctx, "progress "+credential+id, func(ctx context.Context) (string, bool, time.Duration, error) {
+		text, err := s.readProgress(ctx, id)
+		return text, false, progressInterval, err
+	}, notify)
+}
+
+// readProgress returns a call's last report, or "" if it has none.
+func (s *Service) readProgress(ctx context.Context, id string) (string, error) {
+	call, err := s.backend.GetCall.call(ctx, &messages.GetCallRequest{Id: id, Progress: true})
+	return progressJSON(call.GetProgress()), err
+}
+
+// sendOutcome sends the last progress of a call that has ended, and its outcome.
 func (s *Service) sendOutcome(ctx context.Context, events *stream, id string) error {
+	progress, err := s.readProgress(ctx, id)
+	if err != nil {
+		return err
+	}
+	events.addProgress(progress)
 	call, err := s.backend.Result.call(ctx, &messages.ResultRequest{Id: id})
 	if err != nil {
 		return err

@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,6 +17,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/api/guard"
+	"github.com/elasticcode/flow/internal/api/live"
+	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -43,23 +47,33 @@ func (c *timedClient) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// timedBackend has a call that yields two items after 1 s, reports progress after 2 s, and finishes after
-// 20 s. Its actor has one notification after offset 1.
-func timedBackend(began time.Time) Backend {
+// timedBackend has a call that yields two items after 1 s, reports progress from 1.9 s to 3 s, and finishes with
+// another report after 20 s. Its actor has one notification after offset 1.
+func timedBackend(t *testing.T, began time.Time) Backend {
+	hub := live.New(live.Config{})
+	t.Cleanup(hub.Close)
 	return Backend{
-		Items: fakeMethod(func(m *messages.ItemsRequest) (*messages.ItemsResponse, error) {
-			time.Sleep(time.Duration(m.Timeout) * time.Millisecond)
-			page := &messages.ItemsResponse{Ended: time.Since(began) > 20*time.Second}
-			if time.Since(began) > time.Second {
-				page.Items = []string{"7", "8"}[m.Offset:]
+		Hub: hub,
+		Items: func(ctx context.Context, r *connect.Request[messages.ItemsRequest]) (*connect.Response[messages.ItemsResponse], error) {
+			next := 20 * time.Second
+			if r.Msg.Offset == 0 {
+				next = time.Second
 			}
-			return page, nil
-		}),
+			wake.After(ctx, min(time.Duration(r.Msg.Timeout)*time.Millisecond, next-time.Since(began)))
+			page := &messages.ItemsResponse{Ended: time.Since(began) >= 20*time.Second}
+			if time.Since(began) >= time.Second {
+				page.Items = []string{"7", "8"}[r.Msg.Offset:]
+			}
+			return connect.NewResponse(page), ctx.Err()
+		},
 		GetCall: fakeMethod(func(*messages.GetCallRequest) (*messages.CallInfo, error) {
-			if since := time.Since(began); since < 2*time.Second || since > 3*time.Second {
-				return new(messages.CallInfo), nil
+			switch since := time.Since(began); {
+			case since >= 20*time.Second:
+				return &messages.CallInfo{Progress: &messages.Progress{Done: 2, Total: 2}}, nil
+			case since >= 1900*time.Millisecond && since <= 3*time.Second:
+				return &messages.CallInfo{Progress: &messages.Progress{Done: 1, Total: 2}}, nil
 			}
-			return &messages.CallInfo{Progress: &messages.Progress{Done: 1, Total: 2}}, nil
+			return new(messages.CallInfo), nil
 		}),
 		Result: fakeMethod(func(*messages.ResultRequest) (*messages.CallInfo, error) {
 			return &messages.CallInfo{State: "finished"}, nil
@@ -77,14 +91,19 @@ func timedBackend(began time.Time) Backend {
 func TestStreamsSendChangesAndHeartbeatsUntilTheClientLeaves(t *testing.T) {
 	for call, all := range map[string][]string{
 		"": {"1ms id: 1", "1ms id: 2 data: 7", "15.001s id: 2"},
-		"c": {"1ms id: 0", "1.001s event: item id: 1 data: 7 event: item id: 2 data: 8", `2.001s event: progress data: {"done":1,"total":2}`,
-			"17.001s id: 2", "20.001s event: result id: end data: null"},
+		"c": {"1ms id: 0", "1s event: item id: 1 data: 7 event: item id: 2 data: 8", `2.001s event: progress data: {"done":1,"total":2}`,
+			"16s id: 2", `20s event: progress data: {"done":2,"total":2} event: result id: end data: null`},
 	} {
 		for limit := 1; limit <= len(all); limit++ {
 			synctest.Test(t, func(t *testing.T) {
 				client := &timedClient{ResponseWriter: httptest.NewRecorder(), began: time.Now(), limit: limit}
-				s, q := New(nil, timedBackend(client.began), nil), &quota{uses: map[string]use{}}
-				err := s.follow(&stream{w: client}, httptest.NewRequest(http.MethodGet, "/", nil), &guard.Holder{Scope: guard.Scope{Call: call}}, q)
+				s, q := New(nil, timedBackend(t, client.began), nil), &quota{uses: map[string]use{}}
+				var err error
+				if call == "" {
+					err = s.follow(&stream{w: client}, httptest.NewRequest(http.MethodGet, "/", nil), new(guard.Holder), q)
+				} else {
+					err = s.followCall(t.Context(), &stream{w: client}, "", call, "")
+				}
 				if got, want := strings.Join(client.writes, "\n"), strings.Join(all[:limit], "\n"); err != nil || got != want || len(q.uses) > 0 {
 					t.Errorf("got %v, the uses %v, and\n%s\nwant\n%s", err, q.uses, got, want)
 				}
@@ -100,33 +119,36 @@ func TestStreamsSendChangesAndHeartbeatsUntilTheClientLeaves(t *testing.T) {
 	}
 }
 
-func TestABusyStreamPollsProgressTwiceASecondAndAtItsEnd(t *testing.T) {
+func TestTheStreamsOfACallShareOnePollOfItsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		began := time.Now()
-		var polls []time.Duration
-		b := timedBackend(began)
-		b.Items = fakeMethod(func(m *messages.ItemsRequest) (*messages.ItemsResponse, error) {
-			time.Sleep(100 * time.Millisecond)
-			return &messages.ItemsResponse{Items: []string{"1"}, Ended: m.Offset == 7}, nil
-		})
-		b.GetCall = fakeMethod(func(*messages.GetCallRequest) (*messages.CallInfo, error) {
-			polls = append(polls, time.Since(began))
-			return new(messages.CallInfo), nil
-		})
-		s, events := New(nil, b, nil), &stream{w: httptest.NewRecorder()}
-		if err := s.followCall(t.Context(), events, "c", ""); err != nil || fmt.Sprint(polls) != "[100ms 600ms 800ms]" {
-			t.Errorf("polled at %v, and returned %v", polls, err)
+		const streams = 10
+		var polls, itemQueries atomic.Int32
+		b := timedBackend(t, time.Now())
+		getCall, items := b.GetCall, b.Items
+		b.GetCall = func(ctx context.Context, r *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error) {
+			polls.Add(1)
+			return getCall(ctx, r)
 		}
-		// A call without new items may have only progress to show.
-		began, polls = time.Now(), nil
-		s.backend.Items = fakeMethod(func(*messages.ItemsRequest) (*messages.ItemsResponse, error) {
-			time.Sleep(100 * time.Millisecond)
-			return &messages.ItemsResponse{Ended: time.Since(began) == 300*time.Millisecond}, nil
-		})
-		if err := s.followCall(t.Context(), events, "c", ""); err != nil || fmt.Sprint(polls) != "[100ms 200ms 300ms]" {
-			t.Errorf("without items, polled at %v, and returned %v", polls, err)
+		b.Items = func(ctx context.Context, r *connect.Request[messages.ItemsRequest]) (*connect.Response[messages.ItemsResponse], error) {
+			itemQueries.Add(1)
+			return items(ctx, r)
 		}
-		if err := s.followCall(t.Context(), events, "c", "-1"); !errors.Is(err, errOffset) {
+		s := New(nil, b, nil)
+		var following sync.WaitGroup
+		for range streams {
+			following.Go(func() {
+				w := httptest.NewRecorder()
+				if err := s.followCall(t.Context(), &stream{w: w}, "", "c", ""); err != nil || !strings.Contains(w.Body.String(), `"done":1`) {
+					t.Errorf("got %v and %q", err, w.Body)
+				}
+			})
+		}
+		following.Wait()
+		// Two polls a second, one after the streams have arrived, and one for each at the end.
+		if polls.Load() > 2*20+2+streams || itemQueries.Load() > 4*streams {
+			t.Errorf("%d streams have polled %d times, and sent %d queries for items", streams, polls.Load(), itemQueries.Load())
+		}
+		if err := s.followCall(t.Context(), &stream{w: httptest.NewRecorder()}, "", "c", "-1"); !errors.Is(err, errOffset) {
 			t.Errorf("a negative offset returned %v", err)
 		}
 	})

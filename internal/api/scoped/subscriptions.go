@@ -73,7 +73,7 @@ func (p *page) subscribe(ctx context.Context, r *request) {
 			ID    uint32   `json:"id"`
 			Error *refusal `json:"error"`
 			Last  bool     `json:"last"`
-		}{r.ID, p.service.refuse(err), true}))
+		}{r.ID, forPage(p.service.refuse(err)), true}))
 		return
 	}
 	p.out.notify(s) // a result may have arrived before its source was set
@@ -159,7 +159,7 @@ func (s *Service) follows(ctx context.Context, holder *guard.Holder, r *request,
 // retain checks a subscription against its handle's current token, and ends it when that loses its access.
 func (p *page) retain(ctx context.Context, s *subscription) error {
 	holder := s.handle.holder
-	stop, err := holder.Retain(ctx, s.access, func(err error) { p.fail(s, err) })
+	stop, err := retainAccess(ctx, holder, s.access, func(err error) { p.fail(s, err) })
 	if err != nil {
 		return err
 	}
@@ -178,11 +178,25 @@ func (p *page) retain(ctx context.Context, s *subscription) error {
 	return nil
 }
 
+// retainAccess is like Holder.Retain. A subscription that belongs to a visit also needs the access to the hooks.
+func retainAccess(ctx context.Context, holder *guard.Holder, access string, lost func(error)) (stop func(), err error) {
+	stopOwn, err := holder.Retain(ctx, access, lost)
+	if err != nil || !holder.Visit {
+		return stopOwn, err
+	}
+	stopHooks, err := holder.Retain(ctx, guard.HookAccess, lost)
+	if err != nil {
+		stopOwn()
+		return nil, err
+	}
+	return func() { stopOwn(); stopHooks() }, nil
+}
+
 // fail ends a subscription with an error. It stops its runs and its visit even if the page is not reading.
 func (p *page) fail(s *subscription, err error) {
-	s.failure.CompareAndSwap(nil, &live.Result{Err: p.service.refuse(err), Last: true})
+	s.failure.CompareAndSwap(nil, &live.Result{Err: forPage(p.service.refuse(err)), Last: true})
 	p.mu.Lock()
-	p.stopSources(s)
+	p.stopSources(s, 0)
 	p.mu.Unlock()
 	p.out.notify(s)
 }
@@ -203,7 +217,7 @@ func (p *page) unsubscribe(s *subscription) {
 	if s.isEnded.Swap(true) || s.quota == nil {
 		return
 	}
-	p.stopSources(s)
+	p.stopSources(s, p.grace)
 	s.quota.give(&s.quota.subscriptions)
 	if delete(p.subscriptions, s.id); len(p.subscriptions) == 0 && p.unusedSince.IsZero() {
 		p.unusedSince = time.Now()
@@ -211,12 +225,12 @@ func (p *page) unsubscribe(s *subscription) {
 }
 
 // stopSources stops what a subscription follows. The caller holds p.mu.
-func (p *page) stopSources(s *subscription) {
+func (p *page) stopSources(s *subscription, grace time.Duration) {
 	if s.stopRetaining != nil {
 		s.stopRetaining()
 	}
 	if source := s.source.Load(); source != nil && s.access != guard.VisitAccess {
 		source.Close()
 	}
-	p.leaveVisit(s)
+	p.leaveVisit(s, grace)
 }

@@ -4,10 +4,19 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
+	"time"
+
+	"github.com/coder/websocket"
 
 	"github.com/elasticcode/flow/internal/api/guard"
 	"github.com/elasticcode/flow/internal/api/live"
 	"github.com/elasticcode/flow/messages"
+)
+
+// A visit outlasts its last subscription, so that no hook runs for a user who is about to return.
+const (
+	leaveGrace = 2 * time.Second  // for a reload, or a subscription with other arguments
+	dropGrace  = 15 * time.Second // after a lost connection
 )
 
 // visitKey identifies a visit within a page.
@@ -27,6 +36,19 @@ type visit struct {
 	quota   *quota
 	members atomic.Pointer[[]*subscription] // replaced under page.mu
 	begun   atomic.Pointer[live.Visit]      // lets a notification read the visit without that lock
+}
+
+// graceAfter returns how long the visits outlast a WebSocket whose last read has failed with an error.
+func (p *page) graceAfter(err error) time.Duration {
+	switch status := websocket.CloseStatus(err); {
+	case p.isSilent.Load():
+		return 0
+	case status != websocket.StatusNormalClosure && status != websocket.StatusGoingAway && status != websocket.StatusNoStatusRcvd:
+		return dropGrace
+	case p.service.isClosing(): // the page has reached another node
+		return 0
+	}
+	return leaveGrace
 }
 
 // joinVisit adds a subscription to its visit, and begins that if necessary.
@@ -95,8 +117,9 @@ func (p *page) visitChanged(v *visit) {
 	}
 }
 
-// leaveVisit removes a subscription from its visit, if it has one. The caller holds p.mu.
-func (p *page) leaveVisit(s *subscription) {
+// leaveVisit removes a subscription from its visit, if it has one. A visit without subscriptions ends after the
+// grace period. The caller holds p.mu.
+func (p *page) leaveVisit(s *subscription, grace time.Duration) {
 	v := s.visit
 	if v == nil {
 		return
@@ -104,7 +127,7 @@ func (p *page) leaveVisit(s *subscription) {
 	s.visit = nil
 	members := slices.DeleteFunc(slices.Clone(*v.members.Load()), func(other *subscription) bool { return other == s })
 	if v.members.Store(&members); len(members) == 0 {
-		v.Close()
+		v.CloseAfter(grace)
 		v.quota.give(&v.quota.visits)
 		delete(p.visits, v.key)
 	}

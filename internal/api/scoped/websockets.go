@@ -104,6 +104,12 @@ func (s *Service) WebSockets() int {
 	return s.pages.count
 }
 
+func (s *Service) isClosing() bool {
+	s.pages.mu.Lock()
+	defer s.pages.mu.Unlock()
+	return s.pages.isClosing
+}
+
 // sweep does the periodic work of all pages, so that none needs a timer.
 func (s *Service) sweep(ctx context.Context) {
 	for wake.After(ctx, sweepInterval) {

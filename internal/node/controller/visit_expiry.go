@@ -100,7 +100,7 @@ func (e *VisitExpirer) expire(ctx context.Context, group messages.GroupID, serve
 	}
 }
 
-// visitSilences has the time of the first unanswered probe of each silent server.
+// visitSilences has the time of the first unanswered probe of each server that is silent or has restarted.
 type visitSilences map[string]time.Time
 
 // gone records a round of probes, and returns the servers whose visits must end. names is the result of probe.
@@ -111,10 +111,10 @@ func (s *visitSilences) gone(servers, names []string, began, now time.Time) (gon
 		if !wasSilent {
 			since = began
 		}
-		if names[i] == "" {
-			silent[server] = since
+		if names[i] == server {
+			continue
 		}
-		if hasRestarted := names[i] != "" && names[i] != server; hasRestarted || names[i] == "" && now.Sub(since) >= visitTimeout {
+		if silent[server] = since; now.Sub(since) >= visitTimeout { // also after a restart, so that its pages can reconnect
 			gone = append(gone, server)
 		}
 	}

@@ -43,7 +43,7 @@ func actorOf(view kv.View, request *messages.QueryRequest) (_ move.Name, id stri
 	case *messages.QueryRequest_Notifications:
 		return classOf(q.Notifications), q.Notifications.GetActorId(), !q.Notifications.GetFormer()
 	case *messages.QueryRequest_ActorVersion:
-		return classOf(q.ActorVersion), q.ActorVersion.GetActorId(), true
+		return classOf(q.ActorVersion), q.ActorVersion.GetActorId(), !q.ActorVersion.GetFormer()
 	case *messages.QueryRequest_Map:
 		return classOf(q.Map), q.Map.GetActorId(), !isOfMethod(q.Map)
 	case *messages.QueryRequest_Mailboxes:

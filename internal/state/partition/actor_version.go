@@ -4,6 +4,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/actor"
 	"github.com/elasticcode/flow/internal/state/partition/state/keyed"
+	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/messages"
 )
@@ -17,7 +18,8 @@ func ActorVersion(view kv.View, group messages.GroupID, q *messages.ActorVersion
 	id, p := keyed.ID{Scope: class.Scope, Name: q.ActorId}, processor.Load(view, q.Processor, nil)
 	slots, _ := p.Credits.Slots()
 	version := &messages.ActorVersion{StateId: actor.StateID(group, id).Bytes(), Tag: actor.Tag(view, id), Commit: p.Config.GetCommit(),
-		Erased: actor.LastErasure(view, id), Slots: uint32(max(slots, int(p.Config.GetCallLimit())))}
+		Erased: actor.LastErasure(view, id), Stay: move.StayOf(view, move.Name{Processor: q.Processor, Class: q.Class}, q.ActorId),
+		Slots: uint32(max(slots, int(p.Config.GetCallLimit())))}
 	if class.HasVisits {
 		list := actor.Visits(view, id)
 		version.Visits, version.VisitsVersion = list.GetVisits(), actor.VisitsVersion(view, list)

@@ -81,8 +81,7 @@ func (w *world) twinnable() []played {
 	if model.FeatureLevel(w.model()) < messages.FeatureLevel || slices.ContainsFunc(w.groups, hasShards) {
 		return nil
 	}
-	// Only the shard that has erased an actor can refuse a visit from a server that is unaware of the erasure.
-	if end := slices.IndexFunc(w.played, func(p played) bool { return slices.Contains(endsTwins, p.line.Name) || p.line.Has("unaware") }); end >= 0 {
+	if end := slices.IndexFunc(w.played, func(p played) bool { return slices.Contains(endsTwins, p.line.Name) }); end >= 0 {
 		if w.played[end].line.Name == "raise-level" {
 			return nil
 		}

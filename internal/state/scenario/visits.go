@@ -14,7 +14,7 @@ import (
 
 var visitCommands = []command{
 	{Usage: "set-visits PROCESSOR CLASS ACTOR NODE [ids=NAMES] [number=N] [unaware]", Run: setVisits,
-		Help: "States all visits that a node has to an actor. An ID is a subject and digits. The number defaults to the next one. An unaware node knows of no erasure."},
+		Help: "States all visits that a node has to an actor. An ID is a subject and digits. The number defaults to the next one. An unaware node knows of no erasure and no move."},
 	{Usage: "expire-visits NODE", Help: "Ends the visits of a node that has died, as each partition's leader does.", Run: expireVisits},
 	{Usage: "erase-actor PROCESSOR CLASS ACTOR", Help: "Erases an actor.", Run: func(w *world, l *script.Line) {
 		o, _ := w.processor(l.Words[0])
@@ -47,7 +47,7 @@ func setVisits(w *world, l *script.Line) {
 	}
 	for g := w.ownerOf(o, a.class, a.id); ; {
 		if !l.Has("unaware") {
-			wanted.Erased = a.version(g).GetErased()
+			wanted.Erased, wanted.Stay = a.version(g).GetErased(), a.version(g).GetStay()
 		}
 		outcomes := w.request(g, m).GetVisits().GetActors()
 		if len(outcomes) == 0 || outcomes[0].Error == nil {

@@ -106,6 +106,8 @@ def _hook(method: F, event: str) -> F:
         inspect.signature(method).bind("self", "subject")
     except TypeError:
         raise TypeError(f"{method.__qualname__} is @on_{event}, so it must be a method that takes the subject, as in def {method.__name__}(self, subject)") from None
+    if method.__name__.startswith("_"):
+        raise TypeError(f"{method.__qualname__} is @on_{event}, so its name cannot start with an underscore; no scoped token can call a hook")
     if vars(method).setdefault("__on__", event) != event:
         raise TypeError(f"{method.__qualname__} cannot be both @on_connect and @on_disconnect")
     return method

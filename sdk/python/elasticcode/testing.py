@@ -52,6 +52,7 @@ __all__ = ["Local", "Node", "Refusal", "Stalled", "local", "node", "replay"]
 
 Refusal.__module__ = __name__  # its public name, which pickles and help() use
 
+_MAX_LIVE_RESULT = 256 << 10  # as in messages/live.go
 _OF_STORED_CALLS = ("id", "key", "delay", "notBefore", "priority", "tags")  # the fields that a read cannot have
 _OF_ONE_CALL = {
     "Generators/Items", "Tasks/CancelCall", "Tasks/GetCall", "Tasks/Result", _client.NEXT_TIMER,
@@ -109,6 +110,8 @@ class Local(_client.Here):
         """Returns a context manager in which an end user visits an actor. It runs the class's hooks, and yields the
         visit's ID.
         """
+        if not isinstance(actor, Actor):
+            raise TypeError(f'visit() needs an actor, such as Actor(Room, "lobby"), not {actor!r}')
         return _visits.visit(self._scheduler, (actor._name, str(actor._id)), subject)
 
     @property
@@ -236,6 +239,8 @@ class Local(_client.Here):
             self._scheduler.catch_up()
             seen = self._scheduler.changes
             call = self._read({**read, "live": True})
+            if len((call.get("result") or "").encode()) > _MAX_LIVE_RESULT:
+                raise Refused(f"the method's result is too large (limit {_MAX_LIVE_RESULT >> 10} KiB)")
             error = call.get("error", {})
             if (cursor := json.dumps([call.get("result"), error.get("type"), error.get("message")])) != request["cursor"]:
                 return {"call": call, "cursor": cursor}

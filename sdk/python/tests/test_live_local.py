@@ -24,6 +24,8 @@ class Room:
     def left(self, subject):
         self.events.append("-" + subject)
 
+    def _private(self, subject): ...
+
     def say(self, text):
         self.events.append(text)
 
@@ -40,6 +42,10 @@ class Room:
     @readonly
     def here(self):
         return [visit["subject"] for visit in this_call().visits()]
+
+    @readonly
+    def text(self, size):
+        return "x" * size
 
     @readonly
     def elsewhere(self):
@@ -71,6 +77,10 @@ class LiveReads(unittest.TestCase):
         self.assertRaisesRegex(Refused, "would wait forever", next, views)
         room.later()
         self.assertEqual(next(views), 0.25)
+
+    def test_a_result_has_the_limit_of_a_node(self):
+        self.assertEqual(len(next(room.text.live((256 << 10) - 2))), (256 << 10) - 2)
+        self.assertRaisesRegex(Refused, "limit 256 KiB", next, room.text.live(256 << 10))
 
     def test_async_for(self):
         async def first():
@@ -104,4 +114,6 @@ class LiveReads(unittest.TestCase):
         }.items():
             self.assertRaisesRegex(Refused, reason, scoped_token, room, **options)
         self.assertRaisesRegex(TypeError, "takes the subject", on_connect, lambda self: None)
+        self.assertRaisesRegex(TypeError, "underscore", on_disconnect, Room._private)
+        self.assertRaisesRegex(TypeError, "needs an actor", self.here.visit, Room, "ada")
         self.assertRaisesRegex(TypeError, "cannot be both", on_connect, on_disconnect(lambda self, subject: None))

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	maxChanges = 1 << 15 // that a log remembers
+	maxChanges = 1 << 15 // that a list remembers
 
 	// MaxWait limits how long a query waits. It is shorter than the time after which the router tries another
 	// replica, so a reader never stays at a replica that has lost its network.
@@ -21,7 +21,25 @@ const (
 )
 
 // Log is the log of one replica. The zero value is ready to use.
-type Log struct {
+type Log struct{ forViews, forWatchers list }
+
+// Applied records the effects of a log entry.
+func (l *Log) Applied(index uint64, results []messages.Result) {
+	l.forViews.applied(index, results, true)
+	l.forWatchers.applied(index, results, false)
+}
+
+// Await returns the changes after a query's index. It waits while there are none. applied is an index that the
+// replica's state has reached.
+func (l *Log) Await(ctx context.Context, q *messages.ChangesQuery, applied uint64) *messages.ChangedActors {
+	if q.ForWatchers {
+		return l.forWatchers.await(ctx, q, applied)
+	}
+	return l.forViews.await(ctx, q, applied)
+}
+
+// A list has the changes that one kind of reader needs.
+type list struct {
 	mu          sync.Mutex
 	first, last uint64        // changes is complete for the entries after first, through last
 	changes     []change      // oldest first
@@ -34,8 +52,7 @@ type change struct {
 	actor messages.CallID
 }
 
-// Applied records the effects of a log entry.
-func (l *Log) Applied(index uint64, results []messages.Result) {
+func (l *list) applied(index uint64, results []messages.Result, withStates bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, count := l.first, len(l.changes)
@@ -48,7 +65,7 @@ func (l *Log) Applied(index uint64, results []messages.Result) {
 			if e, ok := effect.(*messages.Notified); ok && len(e.Actor) == 0 {
 				l.forgetThrough(index)
 				break
-			} else if ok {
+			} else if ok && (withStates || !e.StateOnly) {
 				l.changes = append(l.changes, change{index, messages.CallIDFrom(e.Actor)})
 			}
 		}
@@ -62,17 +79,15 @@ func (l *Log) Applied(index uint64, results []messages.Result) {
 	}
 }
 
-func (l *Log) forgetThrough(index uint64) {
+func (l *list) forgetThrough(index uint64) {
 	l.first, l.changes = index, slices.Delete(l.changes, 0, l.positionAfter(index))
 }
 
-func (l *Log) positionAfter(index uint64) int {
+func (l *list) positionAfter(index uint64) int {
 	return sort.Search(len(l.changes), func(i int) bool { return l.changes[i].index > index })
 }
 
-// Await returns the changes after a query's index. It waits while there are none. applied is an index that the
-// replica's state has reached.
-func (l *Log) Await(ctx context.Context, q *messages.ChangesQuery, applied uint64) *messages.ChangedActors {
+func (l *list) await(ctx context.Context, q *messages.ChangesQuery, applied uint64) *messages.ChangedActors {
 	timeout := time.NewTimer(min(time.Duration(max(q.Timeout, 0))*time.Millisecond, MaxWait))
 	defer timeout.Stop()
 	for {
@@ -94,7 +109,7 @@ func (l *Log) Await(ctx context.Context, q *messages.ChangesQuery, applied uint6
 }
 
 // after returns the changes after an index. If there are none, it also returns a channel to wait on.
-func (l *Log) after(index uint64) (_ *messages.ChangedActors, grown <-chan struct{}) {
+func (l *list) after(index uint64) (_ *messages.ChangedActors, grown <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.hasReaders = true

@@ -75,3 +75,23 @@ func TestQueryWaitsOnlyForAChange(t *testing.T) {
 		}
 	})
 }
+
+func TestAQueryForWatchersIgnoresChangesOfTheStateAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, began := new(Log), time.Now()
+		l.Await(t.Context(), &messages.ChangesQuery{}, 0) // a list without readers stays empty
+		time.AfterFunc(time.Second/2, func() {
+			for i := range uint64(maxChanges + 1) { // they must not displace the watchers' changes
+				l.Applied(1+i, []messages.Result{{Effects: []proto.Message{&messages.Notified{Actor: messages.CallID{7}.Bytes(), StateOnly: true}}}})
+			}
+		})
+		time.AfterFunc(time.Second, func() { l.Applied(maxChanges+2, changing(8)) })
+		got := describe(l.Await(t.Context(), &messages.ChangesQuery{Timeout: 60_000, ForWatchers: true}, 0))
+		if got != fmt.Sprint("[8] all=false through=", maxChanges+2) || time.Since(began) != time.Second {
+			t.Errorf("got %s after %v", got, time.Since(began))
+		}
+		if got := describe(l.Await(t.Context(), &messages.ChangesQuery{After: maxChanges}, 0)); got != fmt.Sprint("[7 8] all=false through=", maxChanges+2) {
+			t.Errorf("a query for views got %s", got)
+		}
+	})
+}

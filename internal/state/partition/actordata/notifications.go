@@ -40,14 +40,18 @@ func Notify(ctx *apply.Context, id keyed.ID, notifications []string) {
 	wakeWatchers(ctx, id)
 }
 
-func wakeWatchers(ctx *apply.Context, id keyed.ID) {
+// wakeWatchers wakes an actor's watchers and its live reads.
+func wakeWatchers(ctx *apply.Context, id keyed.ID) { report(ctx, id, false) }
+
+func report(ctx *apply.Context, id keyed.ID, stateOnly bool) {
 	stateID := actor.StateID(ctx.Group, id).Bytes()
 	if last := len(ctx.Effects) - 1; last >= 0 {
 		if earlier, ok := ctx.Effects[last].(*messages.Notified); ok && bytes.Equal(earlier.Actor, stateID) {
+			earlier.StateOnly = earlier.StateOnly && stateOnly
 			return
 		}
 	}
-	ctx.Effects = append(ctx.Effects, &messages.Notified{Actor: stateID})
+	ctx.Effects = append(ctx.Effects, &messages.Notified{Actor: stateID, StateOnly: stateOnly})
 }
 
 // DeleteNotifications makes an actor's notifications unreachable, and sets a timer that deletes them.

@@ -16,7 +16,7 @@ func SetVisits(ctx *apply.Context, id keyed.ID, name move.Name, visits []*messag
 		class.Save(ctx.Tx)
 	}
 	actor.SaveVisits(ctx.Tx, id, &messages.ActorVisits{Processor: name.Processor, Class: name.Class, Visits: visits, Version: ctx.NextOrder()})
-	wakeWatchers(ctx, id)
+	Changed(ctx, id)
 }
 
 // ReceiveVisits stores the visits that have moved here with their actor.
@@ -40,13 +40,20 @@ func DropVisits(ctx *apply.Context, id keyed.ID) int {
 	count := len(actor.Visits(ctx.Tx, id).GetVisits())
 	if count > 0 {
 		actor.SaveVisits(ctx.Tx, id, &messages.ActorVisits{Version: ctx.NextOrder()})
-		wakeWatchers(ctx, id)
+		Changed(ctx, id)
 	}
 	return count
 }
 
-// Changed wakes the live reads of an actor.
+// Changed wakes the live reads of an actor, but not its watchers.
 func Changed(ctx *apply.Context, id keyed.ID) {
+	if ctx.Partition.Level >= messages.Level080 {
+		report(ctx, id, true)
+	}
+}
+
+// Left wakes the live reads and the watchers of an actor that has moved to another shard.
+func Left(ctx *apply.Context, id keyed.ID) {
 	if ctx.Partition.Level >= messages.Level080 {
 		wakeWatchers(ctx, id)
 	}

@@ -81,7 +81,7 @@ func DeleteMovedActor(ctx *apply.Context, id keyed.ID) {
 	}
 	DeleteActor(ctx, id, 0)
 	actordata.DropVisits(ctx, id)
-	actordata.Changed(ctx, id) // it may have no state
+	actordata.Left(ctx, id)
 	setPaused(ctx, id, false)
 }
 

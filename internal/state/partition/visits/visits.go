@@ -65,7 +65,8 @@ func changeActor(ctx *apply.Context, server string, wanted *messages.ActorVisits
 		return &messages.VisitsChanged_Outcome{Error: refusal.Info()}
 	}
 	id := keyed.ID{Scope: class.Scope, Name: wanted.ActorId}
-	if len(wanted.Visits) > 0 && wanted.Erased != actor.LastErasure(ctx.Tx, id) { // a hook would create the actor again
+	// A hook would create an erased actor again. After a move, the server must first ask the former owners.
+	if len(wanted.Visits) > 0 && (wanted.Erased != actor.LastErasure(ctx.Tx, id) || wanted.Stay != move.StayOf(ctx.Tx, name, id.Name)) {
 		return &messages.VisitsChanged_Outcome{Error: messages.Errorf(messages.Conflict, op, "", "the actor may have been erased").Info()}
 	}
 	return replace(ctx, id, name, server, wanted.Visits)

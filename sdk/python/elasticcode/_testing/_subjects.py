@@ -53,7 +53,7 @@ def create_token(request: Mapping[str, Any], functions: Mapping[str, object]) ->
     if request.get("visit") and not size:
         raise Refused("a token with visit needs a subject")
     if "call" in request and is_for_actor:
-        raise Refused("a token for a call cannot have an actor, methods or watch")
+        raise Refused("a token for a call cannot have an actor, methods, watch or visit")
     if request.get("history") and not request["watch"]:
         raise Refused("history needs watch")
     if "class" in request and not methods and not request["watch"] and not request.get("visit"):

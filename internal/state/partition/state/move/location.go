@@ -76,6 +76,14 @@ func Elsewhere(view kv.View, name Name, actorID string, writes, formerLacks bool
 	return nil
 }
 
+// StayOf returns the number of an actor's stay in a partition, as in messages.Stay.Arrived. The first has 0.
+func StayOf(view kv.View, name Name, actorID string) uint32 {
+	if c := Load(view, name); c != nil {
+		return c.Stay(view, actorID).Arrived
+	}
+	return 0
+}
+
 // HasActor reports whether a partition has an actor's current state, and may still change it. k is a method of
 // the actor's class.
 func HasActor(view kv.View, here messages.GroupID, k *socket.Socket, actorID string) bool {
