@@ -59,6 +59,7 @@ func parse(args []string) (harness.Options, error) {
 	f.IntVar(&o.Replayed, "replayed", 10_000, "number of calls in the durable function for 'replay'")
 	f.IntVar(&o.Celery, "celery", 10_000, "number of tasks in each load of 'celery', 'Celery costs' and 'own queues', a multiple of 100")
 	f.IntVar(&o.Members, "members", 100_000, "members of the watched map, and named schedules")
+	f.IntVar(&o.Pages, "pages", 50_000, "highest number of WebSockets and of watched actors in 'live actors'")
 	f.IntVar(&o.Fleet, "fleet", 47, "number of nodes besides the three servers in 'fleet'")
 	f.DurationVar(&o.Overload, "overload", time.Minute, "duration of the overload, at three times the node's capacity")
 	f.StringVar(&sockets, "sockets", "10,1000", "numbers of `sockets` to measure with, e.g. 10,1000,100000")

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	mostPages    = 50_000
 	sharingPages = 10_000
 	watchedRooms = 10_000
+	roomsOfPage  = 100
 	privatePages = 1_000
 	visitors     = 100
 	liveChanges  = 20
@@ -40,7 +40,8 @@ var liveMeasures = []liveMeasure{
 	{"memory of a WebSocket", "KiB", memoryOfPage, nil, "centrifuge"},
 	{"CPU of a delivery", "µs", cpuOfDelivery, nil, "centrifuge"},
 	{"CPU of a presence value", "µs", cpuOfPresence, nil, "centrifuge"},
-	{"idle CPU", "ms a second", idleCPU, nil, "centrifuge"},
+	{"idle CPU, a page for each actor", "ms a second", idleCPU(1), nil, "centrifuge"},
+	{"idle CPU, a page for 100 actors", "ms a second", idleCPU(roomsOfPage), nil, "centrifuge"},
 	{"runs of a shared view", "for each change", runsFor(sharingPages), runsFor(1), "one subscriber"},
 	{"p99 beside private views", "ms", writerBeside(privatePages), writerBeside(0), "no views"},
 }
@@ -81,10 +82,10 @@ func measureOn(ctx context.Context, o harness.Options, dir string, start func(co
 	return measure(ctx, o, s)
 }
 
-// withinFileLimit reduces a number of pages to what one process can open.
-func withinFileLimit(pages int) int {
+// withinLimits reduces a number of pages to -pages, and to what one process can open.
+func withinLimits(o harness.Options, pages int) int {
 	var limit syscall.Rlimit
-	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || limit.Cur >= mostPages+spareFiles {
+	if pages = min(pages, o.Pages); syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || limit.Cur >= uint64(pages+spareFiles) {
 		return pages
 	}
 	return max(1, min(pages, int(limit.Cur)-spareFiles))
@@ -95,7 +96,7 @@ func memoryOfPage(ctx context.Context, o harness.Options, s *pushSystem) (float6
 	if err != nil {
 		return 0, err
 	}
-	a, err := s.gather(ctx, withinFileLimit(mostPages), sharedView, inRoom("lobby"))
+	a, err := s.gather(ctx, withinLimits(o, o.Pages), sharedView, inRoom("lobby"))
 	if err != nil {
 		return 0, err
 	}
@@ -106,15 +107,19 @@ func memoryOfPage(ctx context.Context, o harness.Options, s *pushSystem) (float6
 
 // cpuDuring returns the CPU time of the server, without that of its workers.
 func (s *pushSystem) cpuDuring(load func() error) (time.Duration, error) {
+	profiled := s.profile()
 	before, errBefore := harness.CPUTime(s.pid)
 	err := load()
 	after, errAfter := harness.CPUTime(s.pid)
-	return after - before, errors.Join(errBefore, err, errAfter)
+	return after - before, errors.Join(errBefore, err, errAfter, profiled())
 }
 
 // broadcast changes a room repeatedly, each time after all its pages have the previous result.
 func (s *pushSystem) broadcast(ctx context.Context, pages int) (_ *audience, cpu time.Duration, _ error) {
-	a, err := s.gather(ctx, withinFileLimit(pages), sharedView, inRoom("lobby"))
+	if err := s.change(ctx, "lobby"); err != nil { // the view of an actor without state also runs for new subscribers
+		return nil, 0, err
+	}
+	a, err := s.gather(ctx, pages, sharedView, inRoom("lobby"))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -129,8 +134,8 @@ func (s *pushSystem) broadcast(ctx context.Context, pages int) (_ *audience, cpu
 	return a, cpu, errors.Join(err, a.leave())
 }
 
-func cpuOfDelivery(ctx context.Context, _ harness.Options, s *pushSystem) (float64, error) {
-	a, cpu, err := s.broadcast(ctx, sharingPages)
+func cpuOfDelivery(ctx context.Context, o harness.Options, s *pushSystem) (float64, error) {
+	a, cpu, err := s.broadcast(ctx, withinLimits(o, sharingPages))
 	if err != nil {
 		return 0, err
 	}
@@ -138,8 +143,8 @@ func cpuOfDelivery(ctx context.Context, _ harness.Options, s *pushSystem) (float
 }
 
 func runsFor(pages int) func(context.Context, harness.Options, *pushSystem) (float64, error) {
-	return func(ctx context.Context, _ harness.Options, s *pushSystem) (runs float64, _ error) {
-		a, _, err := s.broadcast(ctx, pages)
+	return func(ctx context.Context, o harness.Options, s *pushSystem) (runs float64, _ error) {
+		a, _, err := s.broadcast(ctx, withinLimits(o, pages))
 		if err != nil {
 			return 0, err
 		}
@@ -168,14 +173,22 @@ func cpuOfPresence(ctx context.Context, _ harness.Options, s *pushSystem) (float
 	return float64(cpu.Microseconds()) / (liveChanges * visitors * visitors), errors.Join(err, a.leave())
 }
 
-func idleCPU(ctx context.Context, _ harness.Options, s *pushSystem) (float64, error) {
-	const idle = 50 * time.Second // two of centrifuge's intervals between pings
-	a, err := s.gather(ctx, withinFileLimit(watchedRooms), sharedView, func(page int) string { return fmt.Sprint("room", page) })
-	if err != nil {
-		return 0, err
+// idleCPU watches rooms that do not change. Each page has the given number of them.
+func idleCPU(each int) func(context.Context, harness.Options, *pushSystem) (float64, error) {
+	return func(ctx context.Context, o harness.Options, s *pushSystem) (float64, error) {
+		idle := 10 * o.Each // by default, two of centrifuge's intervals between pings
+		a, err := s.gather(ctx, max(1, withinLimits(o, watchedRooms)/each), sharedView, func(page int) (rooms []string) {
+			for i := range each {
+				rooms = append(rooms, fmt.Sprint("room", page*each+i))
+			}
+			return rooms
+		})
+		if err != nil {
+			return 0, err
+		}
+		cpu, err := s.cpuDuring(func() error { return harness.Pause(ctx, idle) })
+		return cpu.Seconds() * 1000 / idle.Seconds(), errors.Join(err, a.leave())
 	}
-	cpu, err := s.cpuDuring(func() error { return harness.Pause(ctx, idle) })
-	return float64(cpu.Milliseconds()) / idle.Seconds(), errors.Join(err, a.leave())
 }
 
 func writerBeside(pages int) func(context.Context, harness.Options, *pushSystem) (float64, error) {
@@ -184,14 +197,15 @@ func writerBeside(pages int) func(context.Context, harness.Options, *pushSystem)
 		if err := change(ctx, 0); err != nil { // it waits for a worker
 			return 0, err
 		}
-		a, err := s.gather(ctx, pages, privateView, inRoom("lobby"))
+		a, err := s.gather(ctx, withinLimits(o, pages), privateView, inRoom("lobby"))
 		if err != nil {
 			return 0, err
 		}
+		profiled := s.profile()
 		f := harness.ClosedLoop(ctx, 1, o.Each, 1, change)
 		if f.Failed > 0 {
 			err = errors.New(f.Error)
 		}
-		return f.P99, errors.Join(err, a.leave())
+		return f.P99, errors.Join(err, profiled(), a.leave())
 	}
 }

@@ -1,6 +1,7 @@
 package apps
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,39 +33,42 @@ const (
 type pushSystem struct {
 	url string
 	pid int
-	// greeting returns the frames that subscribe a page.
-	greeting func(ctx context.Context, page int, room, what string) ([]string, error)
+	// greeting returns the frames that subscribe a page to one of its rooms, whose numbers start at 1.
+	greeting func(ctx context.Context, page, number int, room, what string) ([]string, error)
 	ready    *regexp.Regexp // matches the frame that confirms a subscription
 	change   func(ctx context.Context, room string) error
 	// move returns the frame that sets a page's presence.
 	move  func(room string, x int) string
 	pong  bool // an empty object must be sent back
 	close func()
+	// profile starts the profiles that -profiles requests.
+	profile func() (wait func() error)
 }
 
 func startLiveNode(ctx context.Context, o harness.Options, dir string) (*pushSystem, error) {
-	o.Flags = append([]string{"--max-websockets", strconv.Itoa(2 * mostPages)}, o.Flags...)
+	o.Flags = append([]string{"--max-websockets", strconv.Itoa(2*o.Pages + visitors)}, o.Flags...)
 	w, err := harness.StartNetwork(ctx, o, dir, 1)
 	if err != nil {
 		return nil, err
 	}
 	address, transport := w.Addresses()[0], &http.Transport{MaxIdleConnsPerHost: dialers}
 	s := &pushSystem{url: "ws://" + address + "/flow.v1/scoped", pid: w.Nodes[0].PID(), ready: regexp.MustCompile(`"value"`), close: w.Close}
-	s.greeting = func(ctx context.Context, page int, room, what string) ([]string, error) {
+	s.profile = func() func() error { return w.Profiles.Take(ctx, filepath.Base(dir), o.Each) }
+	s.greeting = func(ctx context.Context, page, number int, room, what string) ([]string, error) {
 		text, err := postJSON(ctx, transport, "http://"+address+"/flow.v1.Access/CreateScopedToken", fmt.Sprintf(
-			`{"class": "orders.Room", "actorId": %q, "methods": ["view", "hand"], "subject": "user%d", "visit": %[3]t, "presence": %[3]t}`, room, page, what == presence))
+			`{"class": "rooms.Room", "actorId": %q, "methods": ["view", "hand"], "subject": "user%d", "visit": %[3]t, "presence": %[3]t}`, room, page, what == presence))
 		var response struct{ Token string }
 		if err == nil {
 			err = json.Unmarshal([]byte(text), &response)
 		}
-		subscribe := fmt.Sprintf(`{"op": "view", "handle": 1, "id": 1, "method": %q}`, what)
+		subscribe := fmt.Sprintf(`{"op": "view", "handle": %d, "id": %[1]d, "method": %q}`, number, what)
 		if what == presence {
 			subscribe = `{"op": "presence", "handle": 1, "id": 1}`
 		}
-		return []string{fmt.Sprintf(`{"op": "token", "handle": 1, "token": %q}`, response.Token), subscribe}, err
+		return []string{fmt.Sprintf(`{"op": "token", "handle": %d, "token": %q}`, number, response.Token), subscribe}, err
 	}
 	s.change = func(ctx context.Context, room string) error {
-		call, err := w.Clients[0].Run(ctx, "orders.Room.change", room)
+		call, err := w.Clients[0].Run(ctx, "rooms.Room.change", room)
 		if err == nil && call.GetState() != "finished" {
 			err = fmt.Errorf("the change is %s: %v", call.GetState(), call.GetError())
 		}
@@ -96,8 +100,12 @@ func startCentrifuge(ctx context.Context, _ harness.Options, dir string) (*pushS
 	}
 	s := &pushSystem{url: "ws://" + address, pid: server.Process.Pid, ready: regexp.MustCompile(`"subscribe"`), pong: true}
 	s.close = func() { _, _ = server.Process.Kill(), server.Wait() }
-	s.greeting = func(_ context.Context, _ int, room, _ string) ([]string, error) {
-		return []string{`{"id": 1, "connect": {}}`, fmt.Sprintf(`{"id": 2, "subscribe": {"channel": %q}}`, room)}, nil
+	s.profile = func() func() error { return func() error { return nil } }
+	s.greeting = func(_ context.Context, _, number int, room, _ string) (frames []string, _ error) {
+		if number == 1 {
+			frames = []string{`{"id": 1, "connect": {}}`}
+		}
+		return append(frames, fmt.Sprintf(`{"id": %d, "subscribe": {"channel": %q}}`, 1+number, room)), nil
 	}
 	publish := func(room, data string) string {
 		return fmt.Sprintf(`{"id": 3, "publish": {"channel": %q, "data": %s}}`, room, data)
@@ -133,16 +141,12 @@ const (
 
 var runMember = regexp.MustCompile(`"run": ?"([^"]*)"`)
 
-func inRoom(room string) func(int) string { return func(int) string { return room } }
+func inRoom(room string) func(int) []string { return func(int) []string { return []string{room} } }
 
 // gather connects pages, and waits until each has subscribed.
-func (s *pushSystem) gather(ctx context.Context, n int, what string, room func(page int) string) (*audience, error) {
+func (s *pushSystem) gather(ctx context.Context, n int, what string, rooms func(page int) []string) (*audience, error) {
 	a := &audience{pages: make([]*websocket.Conn, n)}
 	err := harness.Parallel(dialers, n, func(i int) error {
-		frames, err := s.greeting(ctx, i, room(i), what)
-		if err != nil {
-			return err
-		}
 		dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(1+i/pagesPerAddress))}}
 		page, _, err := websocket.Dial(ctx, s.url, &websocket.DialOptions{HTTPClient: &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}}) //nolint:bodyclose // Dial closes it
 		if err != nil {
@@ -150,20 +154,35 @@ func (s *pushSystem) gather(ctx context.Context, n int, what string, room func(p
 		}
 		a.pages[i] = page
 		page.SetReadLimit(-1)
-		for _, frame := range frames {
-			err = errors.Join(err, page.Write(ctx, websocket.MessageText, []byte(frame)))
-		}
-		var frame []byte
-		for err == nil && !s.ready.Match(frame) {
-			_, frame, err = page.Read(ctx)
+		for at, room := range rooms(i) {
+			frames, err := s.greeting(ctx, i, 1+at, room, what)
+			if err == nil {
+				err = s.subscribe(ctx, page, frames)
+			}
+			if err != nil {
+				return err
+			}
 		}
 		go a.read(ctx, page, s.pong)
-		return err
+		return nil
 	})
 	if err != nil {
 		_ = a.leave() // the first error explains more
 	}
 	return a, err
+}
+
+// subscribe sends a greeting, and waits for its confirmation.
+func (s *pushSystem) subscribe(ctx context.Context, page *websocket.Conn, frames []string) (err error) {
+	for _, frame := range frames {
+		err = errors.Join(err, page.Write(ctx, websocket.MessageText, []byte(frame)))
+	}
+	for frame := []byte(nil); err == nil && !s.ready.Match(frame); {
+		if _, frame, err = page.Read(ctx); bytes.Contains(frame, []byte(`"error"`)) {
+			return fmt.Errorf("subscribe: %s", frame)
+		}
+	}
+	return err
 }
 
 func (a *audience) read(ctx context.Context, page *websocket.Conn, pong bool) {

@@ -20,6 +20,7 @@ type Options struct {
 	Celery     int            // tasks of each Celery load
 	Builds     int            // of each cold environment
 	Members    int            // of the map that is run with and without a waiting client
+	Pages      int            // the most WebSockets in 'live actors'
 	Fleet      int            // nodes besides the servers, for the idle meta leader
 	Overload   time.Duration  // of three times what the node can
 	Sockets    []int          // numbers of them to measure with
