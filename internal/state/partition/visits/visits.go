@@ -23,7 +23,7 @@ const op = "change visits"
 
 func change(ctx *apply.Context, m *messages.ChangeVisits) (*messages.Reply, *messages.Error) {
 	node, _, _ := strings.Cut(m.Server, "/")
-	switch last := actor.LoadSender(ctx.Tx, node); {
+	switch last := actor.LoadSender(ctx.Tx, m.Server); {
 	case ctx.Partition.Level < messages.Level080:
 		return nil, messages.Errorf(messages.Unavailable, op, "", "partition %d is not at feature level %d yet", ctx.Group, messages.Level080)
 	case node == "" || len(m.Server) > messages.MaxName || slices.ContainsFunc(m.Actors, isMalformed):
@@ -33,7 +33,7 @@ func change(ctx *apply.Context, m *messages.ChangeVisits) (*messages.Reply, *mes
 	case m.Server == last.Server && m.Number <= last.Number && !plant.On(plant.LateConnect):
 		return nil, messages.Errorf(messages.Conflict, op, "", "the server has already sent this command, or a later one")
 	}
-	actor.Sender{Server: m.Server, Number: m.Number}.Save(ctx.Tx, node)
+	actor.Sender{Server: m.Server, Number: m.Number}.Save(ctx.Tx)
 	changed := new(messages.VisitsChanged)
 	for _, wanted := range m.Actors {
 		changed.Actors = append(changed.Actors, changeActor(ctx, m.Server, wanted))
@@ -127,8 +127,7 @@ func replace(ctx *apply.Context, id keyed.ID, name move.Name, server string, wan
 		calls.VisitsEnded(ctx, id)
 	}
 	// Between two expiries of a server, one of its commands has restored the visits.
-	node, _, _ := strings.Cut(server, "/")
-	cause := fmt.Sprint(server, " ", actor.LoadSender(ctx.Tx, node).Number)
+	cause := fmt.Sprint(server, " ", actor.LoadSender(ctx.Tx, server).Number)
 	if hasDisconnect {
 		for _, subject := range departed(before, after) {
 			outcome.Hooks = append(outcome.Hooks, &messages.VisitsChanged_Hook{Subject: subject, Call: calls.CallHook(ctx, disconnect, cause, id.Name, subject).Bytes()})

@@ -11,7 +11,7 @@
 //	A/j/ index(4) value actor     an Entry of an index; empty, except for the note of a Mark
 //	A/k/ hash(2)                  when an actor with that short hash was last erased
 //	A/l/                          the version of the visits of all actors that have none
-//	A/o/ node                     Sender
+//	A/o/ node                     the last two Senders
 //	A/r/ ID method                Reminder
 //	A/s/ ID                       State
 //	A/t/ ID                       messages.ActorVisits

@@ -2,6 +2,7 @@ package actor
 
 import (
 	"encoding/binary"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
@@ -130,25 +131,51 @@ func WithVisits(view kv.View) (all []keyed.ID) {
 	return all
 }
 
-// A Sender is the last start of a node that has changed visits, and the number of its last command.
+// A Sender is a start of a node that has changed visits, and the number of its last command.
 type Sender struct {
 	Server string
 	Number uint64
 }
 
-// LoadSender returns a node's record, which is zero if it has never changed a visit.
-func LoadSender(view kv.View, node string) Sender {
-	value, ok := view.Get([]byte(senders + node))
-	if !ok {
-		return Sender{}
+// loadSenders returns the two starts of a server's node that have changed visits last. One would not be enough,
+// because a late command of an earlier start would replace the current one.
+func loadSenders(view kv.View, server string) (starts []Sender) {
+	value, _ := view.Get(sendersKey(server))
+	for r := (codec.Reader{What: "senders of visits", Rest: value}); r.More(); {
+		starts = append(starts, Sender{r.Text(), r.Uint()})
 	}
-	r := codec.Reader{What: "sender of visits", Rest: value}
-	return Sender{r.Text(), r.Uint()}
+	return starts
 }
 
-// Save writes a node's record.
-func (s Sender) Save(tx kv.Tx, node string) {
-	tx.Set([]byte(senders+node), binary.AppendUvarint(codec.Text(nil, s.Server), s.Number))
+func sendersKey(server string) []byte {
+	node, _, _ := strings.Cut(server, "/")
+	return []byte(senders + node)
+}
+
+// LoadSender returns a server's record, which is zero if it has never changed a visit.
+func LoadSender(view kv.View, server string) Sender {
+	for _, s := range loadSenders(view, server) {
+		if s.Server == server {
+			return s
+		}
+	}
+	return Sender{}
+}
+
+// Save writes a server's record.
+func (s Sender) Save(tx kv.Tx) {
+	value := s.append(nil)
+	for _, other := range loadSenders(tx, s.Server) {
+		if other.Server != s.Server {
+			value = other.append(value)
+			break
+		}
+	}
+	tx.Set(sendersKey(s.Server), value)
+}
+
+func (s Sender) append(b []byte) []byte {
+	return binary.AppendUvarint(codec.Text(b, s.Server), s.Number)
 }
 
 // erasureKey has only 16 bits of a hash, because no record may identify an erased actor.
