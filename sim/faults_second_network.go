@@ -99,14 +99,20 @@ func oldServers(w *World, e Event) {
 	})
 }
 
-// hasSecret reports whether the servers share a network secret, which faultOldServers needs. Worker nodes
-// would then need join tokens, and wrong clocks and damaged disks would affect the credentials.
+// hasSecret reports whether the servers share a network secret, which faultOldServers and visitors need. Worker
+// nodes would then need join tokens, and wrong clocks and damaged disks would affect the credentials.
 func (w *World) hasSecret() bool {
-	compatible := []string{faultOldServers, faultKill, faultBlackout, faultPause, operationRestart, operationTransfer}
+	return w.options.Flow.Visitors > 0 ||
+		w.has(faultOldServers) && w.options.Nodes > 1 && w.options.Workers+w.options.External == 0 && w.hasOnly(append(kindsWithSecret(), faultOldServers)...)
+}
+
+// kindsWithSecret returns kinds of events that do not affect credentials.
+func kindsWithSecret() []string {
+	names := []string{faultKill, faultBlackout, faultPause, operationRestart, operationTransfer}
 	for _, k := range slices.Concat(networkFaults(), workerFaults()) {
-		compatible = append(compatible, k.name)
+		names = append(names, k.name)
 	}
-	return w.has(faultOldServers) && w.options.Nodes > 1 && w.options.Workers+w.options.External == 0 && w.hasOnly(compatible...)
+	return names
 }
 
 // hasOnly reports whether all events of the run are of the given kinds.

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/messages/yamldoc"
+	"github.com/elasticcode/flow/sim/checkers"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -44,6 +46,18 @@ func (o Options) defaultFlow() *twin.Flow {
 		return builtinFlow(poolFlow)
 	}
 	return builtinFlow(usualFlow)
+}
+
+// allows reports whether a flow can run with a kind of event. Topics and visits need the current feature level, and
+// visitors need a network secret.
+func allows(f *twin.Flow, kind string) bool {
+	switch {
+	case f.Visitors > 0:
+		return slices.Contains(append(kindsWithSecret(), faultAway, faultFlush, faultCommitKill, faultSlow, checkers.FaultSlowSync), kind)
+	case kind == checkers.OperationResize:
+		return len(f.Processors) > 0
+	}
+	return !f.Topics || kind != operationVersion
 }
 
 // fenced sets --lost-after on all processors of a flow.

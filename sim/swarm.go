@@ -3,6 +3,7 @@ package sim
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -20,22 +21,28 @@ type Swarm struct {
 	Seeds int           // at most so many runs; 0: as many as the time allows
 	Time  time.Duration // no run begins after it; 0: no limit
 	Jobs  int           // at the same time
+
+	// Workloads limits the swarm to the seeds of these focused runs. If it is empty, no seed is skipped.
+	Workloads []string
 }
 
 // Run runs the swarm. Each is called with every run's outcome, one at a time.
 func (s Swarm) Run(ctx context.Context, g *Guest, each func(Options, *Result) error) error {
+	if err := s.checkWorkloads(); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	var mu sync.Mutex // guards next, and calls of each
-	next, began := 0, time.Now()
+	var mu sync.Mutex // guards next, seed, and calls of each
+	next, seed, began := 0, s.First, time.Now()
 	take := func() (Options, bool) {
 		mu.Lock()
 		defer mu.Unlock()
 		if ctx.Err() != nil || s.Seeds > 0 && next >= s.Seeds || s.Time > 0 && time.Since(began) >= s.Time {
 			return Options{}, false
 		}
-		next++
-		return s.Options(s.First + uint64(next-1)), true
+		next, seed = next+1, s.seedFrom(seed)+1
+		return s.Options(seed - 1), true
 	}
 	var wait sync.WaitGroup
 	for range max(1, s.Jobs) {
@@ -55,6 +62,31 @@ func (s Swarm) Run(ctx context.Context, g *Guest, each func(Options, *Result) er
 	}
 	wait.Wait()
 	return context.Cause(ctx)
+}
+
+// checkWorkloads returns an error unless the swarm's options allow each of its workloads.
+func (s Swarm) checkWorkloads() error {
+	for _, name := range s.Workloads {
+		seed, err := FocusedSeed(name, 0)
+		if err != nil {
+			return err
+		}
+		if _, ok := s.Base.focused(seed); !ok {
+			return fmt.Errorf("workload %s has its own nodes, shards, load and faults, which contradict the other options", name)
+		}
+	}
+	return nil
+}
+
+// seedFrom returns the first seed from a given one that the swarm does not skip.
+func (s Swarm) seedFrom(seed uint64) uint64 {
+	for len(s.Workloads) > 0 {
+		if w, ok := workloadOf(seed); ok && slices.Contains(s.Workloads, w.name) {
+			break
+		}
+		seed++
+	}
+	return seed
 }
 
 // fullLoadOneIn is how many seeds there are for each one that keeps the full load.

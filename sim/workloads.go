@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/sim/checkers"
@@ -44,7 +45,17 @@ func workloads() []workload {
 		{"matches", 1, 6 * time.Second, oneFailover, swarmShards},
 		{"costs", 1, 6 * time.Second, oneFailover, 0},
 		{"places", 1, 8 * time.Second, interruptMoves, swarmShards},
+		{"topics", 1, 9 * time.Second, interruptMail, swarmShards},
+		{"visits", 1, 7 * time.Second, killVisitedServer, swarmShards},
 	}
+}
+
+// Workloads returns the names of the focused workloads.
+func Workloads() (names []string) {
+	for _, w := range workloads() {
+		names = append(names, w.name)
+	}
+	return names
 }
 
 // FocusedSeed returns the nth seed, from 0, for which a swarm runs the named workload.
@@ -52,20 +63,26 @@ func FocusedSeed(name string, n uint64) (uint64, error) {
 	all := workloads()
 	i := slices.IndexFunc(all, func(w workload) bool { return w.name == name })
 	if i < 0 {
-		return 0, fmt.Errorf("unknown workload %q", name)
+		return 0, fmt.Errorf("unknown workload %q: choose from %s", name, strings.Join(Workloads(), ", "))
 	}
 	return (n*uint64(len(all))+uint64(i)+1)*focusedOneIn - 1, nil
+}
+
+// workloadOf returns the workload of a seed. It returns false if the seed has none.
+func workloadOf(seed uint64) (workload, bool) {
+	all := workloads()
+	return all[seed/focusedOneIn%uint64(len(all))], seed%focusedOneIn == focusedOneIn-1
 }
 
 // focused returns the focused run of a seed. It returns false if the seed has none, or if the run
 // contradicts the swarm's options.
 func (o Options) focused(seed uint64) (Options, bool) {
 	otherCluster := o.Nodes != 0 && o.Nodes != focusedNodes || o.Workers+o.External+o.Shards > 0 || o.Embedded
-	if seed%focusedOneIn != focusedOneIn-1 || otherCluster || o.hasOwnLoad() || o.Blobs || o.Script != nil {
+	w, isFocused := workloadOf(seed)
+	if !isFocused || otherCluster || o.hasOwnLoad() || o.Blobs || o.Script != nil {
 		return o, false
 	}
-	all, rng := workloads(), stream(seed, "workload")
-	w := all[seed/focusedOneIn%uint64(len(all))]
+	rng := stream(seed, "workload")
 	text, err := workloadFlows.ReadFile("workloads/" + w.name + ".yaml")
 	if err != nil {
 		panic(err) // a test reads the embedded files
@@ -109,6 +126,23 @@ func interruptMoves(rng *rand.Rand) (script []Event) {
 		script = append(script, e)
 	}
 	return script
+}
+
+// interruptMail is like interruptMoves, but first lets other servers lead. Mail between groups then crosses the
+// stalled links.
+func interruptMail(rng *rand.Rand) []Event {
+	return append([]Event{{At: 600 * time.Millisecond, Kind: operationTransfer}}, interruptMoves(rng)...)
+}
+
+// killVisitedServer interrupts one server, and later crashes one for long enough that its visitors' actors move
+// meanwhile.
+func killVisitedServer(rng *rand.Rand) []Event {
+	kill := Event{At: focusedFrom + time.Second + some(rng, time.Second), Kind: faultKill, Node: rng.IntN(focusedNodes)}
+	find(faultKill).draw(rng, focusedNodes, &kill)
+	kill.For = time.Second + some(rng, 2*time.Second)
+	first := oneFailover(rng)[0]
+	first.At -= focusedFrom / 2
+	return []Event{first, kill}
 }
 
 // killAfterCommit has only one crash, because another could end the sessions whose leases were lost.

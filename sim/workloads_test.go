@@ -24,7 +24,7 @@ func TestSwarmRunsEachWorkload(t *testing.T) {
 		}
 		for n := range uint64(10) {
 			o := focusedRun(t, w.name, n)
-			if !reflect.DeepEqual(o.Flow.Sockets, want.Sockets) || o.For != Settle+w.length || len(o.Script) == 0 {
+			if !reflect.DeepEqual(o.Flow.Sockets, want.Sockets) || len(o.Flow.Apps()) != len(want.Apps()) || o.For != Settle+w.length || len(o.Script) == 0 {
 				t.Errorf("seed %d does not run %s: %+v", o.Seed, w.name, o)
 			}
 			if err := CheckScript(o.Nodes, o.Faults, o.Script); err != nil {
@@ -45,5 +45,25 @@ func TestFocusedRunsRespectTheUsersOptions(t *testing.T) {
 				t.Errorf("seed %d ignores the options %+v", seed, base)
 			}
 		}
+	}
+}
+
+func TestSwarmSkipsTheSeedsOfOtherWorkloads(t *testing.T) {
+	s := Swarm{Base: Options{For: time.Minute, Faults: Kinds()}, Workloads: []string{"topics", "visits"}}
+	if err := s.checkWorkloads(); err != nil {
+		t.Fatal(err)
+	}
+	seed := uint64(0)
+	for n := range 4 {
+		seed = s.seedFrom(seed + 1)
+		if f := s.Options(seed).Flow; f.Topics != (n%2 == 0) || (f.Visitors > 0) == f.Topics {
+			t.Errorf("run %d has seed %d, with the flow %+v", n, seed, f)
+		}
+	}
+	if s.Base.Shards = 2; s.checkWorkloads() == nil {
+		t.Error("a workload ignores the number of shards")
+	}
+	if (Swarm{Workloads: []string{"missing"}}).checkWorkloads() == nil {
+		t.Error("an unknown workload is accepted")
 	}
 }

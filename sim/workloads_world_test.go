@@ -17,6 +17,7 @@ func TestFocusedRunsHaveNoViolations(t *testing.T) {
 		"deployments": {"served", "code"}, "gates": {"caused"}, "queues": {"published"}, "leases": {"accepted"},
 		"timers": {"transferred"}, "model": {"did"}, "reads": {"viewed"}, "shards": {"sharded", "resent"},
 		"moves": {"home", "surveyed"}, "matches": {"steered"}, "costs": {"accepted"}, "places": {"sharded"},
+		"topics": {"announced", "served", "cancel"}, "visits": {"page-sees", "room-settled", "repeated-visits"},
 	}
 	for _, w := range workloads() {
 		t.Run(w.name, func(t *testing.T) {
@@ -28,7 +29,7 @@ func TestFocusedRunsHaveNoViolations(t *testing.T) {
 				}
 			}
 			r := simulate(t, guest(t), o)
-			if w.name == "moves" && !slices.Contains(Seen(r.History), checkers.NoteActorMoved) {
+			if slices.Contains([]string{"moves", "topics", "visits"}, w.name) && !slices.Contains(Seen(r.History), checkers.NoteActorMoved) {
 				t.Error("no actor has moved")
 			}
 			if w.name == "moves" && !slices.Contains(Seen(r.History), checkers.NoteKeyMoved) {

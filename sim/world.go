@@ -136,6 +136,9 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	if o.Embedded && (o.Workers == 0 || o.External > 0 || o.Flow.Stateful == 0) {
 		return nil, errors.New("cannot simulate embedded servers: they need a stateful flow, worker nodes for its other code, and no external nodes")
 	}
+	if o.Flow.Visitors > 0 && o.Workers+o.External > 0 {
+		return nil, errors.New("cannot simulate visitors with worker nodes or external nodes, which would need join tokens")
+	}
 	if o.Callers == 0 {
 		o.Callers = DefaultCallers
 	}
@@ -148,6 +151,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	if w.script == nil {
 		w.script = draw(w.stream("faults"), o)
 	}
+	w.script = slices.DeleteFunc(slices.Clone(w.script), func(e Event) bool { return !allows(o.Flow, e.Kind) })
 	if w.changesVersion() {
 		w.options.Workers, w.options.External, w.options.Embedded = 0, 0, false // a version event upgrades only plain servers
 	}

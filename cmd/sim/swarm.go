@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"time"
 
 	"github.com/elasticcode/flow/sim"
@@ -25,6 +26,7 @@ func swarm(ctx context.Context, args []string) error {
 	f.IntVar(&s.Jobs, "jobs", runtime.NumCPU(), "number of concurrent runs")
 	f.DurationVar(&s.Time, "time", 0, "start no new runs after this `time` (0: no limit)")
 	f.IntVar(&s.Base.Nodes, "nodes", 0, "nodes in the network (0: chosen by each seed)")
+	f.StringSliceVar(&s.Workloads, "workloads", nil, "run only the seeds of the focused runs with these `names`: "+strings.Join(sim.Workloads(), ", "))
 	read := world(f, &s.Base)
 	f.StringVar(&keep, "keep", "sim-failures", "`directory` to save failed runs in")
 	p.flags(f)

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"bytes"
+	"fmt"
 	"regexp"
 	"slices"
 
@@ -90,14 +91,23 @@ func (b *batches) start(batch *tracked, s *messages.Start) {
 	}
 }
 
+// WrongOutcome describes an ended member that has the result or the data of another one, or returns "".
+func WrongOutcome(end *messages.Call, row standin.Row) string {
+	switch id := messages.CallIDFrom(end.Id); {
+	case end.State == messages.CallState_FINISHED && !bytes.Equal(end.Result, row.Result()):
+		return fmt.Sprintf("call %s of %s passed %s, and has the result %s", id, end.Name, row.Token, end.Result)
+	case end.HasLog || slices.ContainsFunc(rowToken.FindAllString(end.String(), -1), func(found string) bool { return found != row.Token }):
+		return fmt.Sprintf("call %s of %s passed %s, but has a log or another token: %v", id, end.Name, row.Token, end)
+	}
+	return ""
+}
+
 func (b *batches) finish() {
 	for _, m := range b.members {
 		switch end := m.end; {
 		case end == nil:
-		case end.State == messages.CallState_FINISHED && !bytes.Equal(end.Result, m.Result()):
-			b.report(PromiseMembers, "call %s of %s passed %s, and has the result %s", m.id, end.Name, m.Token, end.Result)
-		case end.HasLog || slices.ContainsFunc(rowToken.FindAllString(end.String(), -1), func(found string) bool { return found != m.Token }):
-			b.report(PromiseMembers, "call %s of %s passed %s, but has a log or another token: %v", m.id, end.Name, m.Token, end)
+		case WrongOutcome(end, m.Row) != "":
+			b.report(PromiseMembers, "%s", WrongOutcome(end, m.Row))
 		case end.State == messages.CallState_FAILED && (!b.final.IsDeadLetter(m.id) || b.final.IsDeadLetter(messages.CallIDFrom(end.Batch))):
 			b.report(PromiseMembers, "call %s of %s has failed, and must be a dead letter instead of its batch", m.id, end.Name)
 		}

@@ -21,7 +21,7 @@ const (
 // Check looks for broken promises in a history.
 func Check(h History) []Violation {
 	var out []Violation
-	for _, check := range []func(History) []Violation{checkCalls, checkResent, checkPlugs, checkReplicas, checkLeaders, checkLiveness, CheckExits, checkDoubts, checkMembers, checkRepairs, checkVoters, checkModel, checkOwn, checkBounds, checkDeployments} {
+	for _, check := range []func(History) []Violation{checkCalls, checkResent, checkPlugs, checkReplicas, checkLeaders, checkLiveness, CheckExits, checkDoubts, checkMembers, checkRepairs, checkVoters, checkModel, checkOwn, checkBounds, checkDeployments, checkPages} {
 		out = append(out, check(h)...)
 	}
 	return InOrder(out)

@@ -13,7 +13,8 @@ import (
 
 const promiseMetrics = "each socket's metrics sum to its completed calls"
 
-// checkMetrics compares a partition's stored metrics with the completions in its log.
+// checkMetrics compares a partition's stored metrics with the completions in its log. They omit the stored
+// calls of live reads, like the other runs of a view.
 func checkMetrics(p *replayed) (broken []Violation) {
 	since := partition.Metrics(p.state, &messages.MetricsQuery{}, 0).RecordedSince
 	if since == 0 || p.done[len(p.done)-1].now-since >= metric.Retention {
@@ -23,7 +24,8 @@ func checkMetrics(p *replayed) (broken []Violation) {
 	certain, possible := map[string]uint64{}, map[string]uint64{}
 	for _, d := range p.done {
 		for _, effect := range d.result.Effects {
-			if e, ok := effect.(*messages.Ended); ok && e.Call.Seq != 0 && len(e.Call.Joined) == 0 && !audit.IsRelayed(e.Call) && d.now >= since {
+			if e, ok := effect.(*messages.Ended); ok && e.Call.Seq != 0 && len(e.Call.Joined) == 0 && !audit.IsRelayed(e.Call) && d.now >= since &&
+				!messages.IsLiveRead(e.Call.Kind, e.Call.Tags) {
 				if possible[e.Call.Socket]++; d.now > since {
 					certain[e.Call.Socket]++
 				}

@@ -77,7 +77,7 @@ func checkRecords(all []*replayed, h History) (broken []Violation) {
 	})
 	stateful, caused := checkStateful(all, plan, h)
 	repaired, ordered := checkOrders(r.Calls, h, at)
-	broken = slices.Concat(broken, stateful, repaired)
+	broken = slices.Concat(broken, stateful, repaired, checkApps(all, r.Calls, h, at))
 	for _, text := range audit.Check(plan, slices.Concat(own, caused, ordered), r) {
 		broken = append(broken, Violation{promiseRecords, at, text})
 	}

@@ -57,11 +57,13 @@ func runClients() error {
 	if l.flow.Deployments {
 		wait.Go(func() { l.deployments(ctx) })
 	}
-	if l.flow.Shards > 1 {
+	if l.flow.Shards > 1 && len(l.flow.Sockets) > 0 {
 		wait.Go(func() { l.changeShards(ctx) })
 	}
-	for caller := range l.callers {
-		wait.Go(func() { l.call(ctx, caller) })
+	if len(l.flow.Calls) > 0 {
+		for caller := range l.callers {
+			wait.Go(func() { l.call(ctx, caller) })
+		}
 	}
 	for _, s := range l.flow.Sockets {
 		if s.Function == twin.Probe {
@@ -76,6 +78,12 @@ func runClients() error {
 	}
 	if l.flow.Repairers > 0 {
 		wait.Go(func() { l.repairOrders(ctx) })
+	}
+	if l.flow.Topics {
+		wait.Go(func() { l.useTopics(ctx) })
+	}
+	if l.flow.Visitors > 0 {
+		wait.Go(func() { l.visitRooms(ctx) })
 	}
 	if twin.UsesBlobs() {
 		wait.Go(func() { l.churn(ctx) })
@@ -106,12 +114,15 @@ func number(name string) int64 {
 	return n
 }
 
+// user owns what the clients create.
+const user = "clients"
+
 // connect makes a client that begins at a random node.
 func (l load) connect() *client.Client {
 	addresses := append([]string(nil), l.addresses...)
 	rand.Shuffle(len(addresses), func(i, j int) { addresses[i], addresses[j] = addresses[j], addresses[i] })
 	dialTimeout := 2 * time.Second
-	c, err := client.New(client.Options{Addresses: addresses, User: "clients", Connections: 1, Patience: -1,
+	c, err := client.New(client.Options{Addresses: addresses, User: user, Connections: 1, Patience: -1,
 		Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 			defer cancel()
@@ -128,6 +139,11 @@ const queue = "jobs"
 
 // prepare adds what the flow has.
 func (l load) prepare(ctx context.Context) error {
+	if l.flow.Visitors > 0 {
+		if err := l.logIn(ctx); err != nil {
+			return fmt.Errorf("log in: %w", err)
+		}
+	}
 	c := l.connect()
 	defer c.Close()
 	awaitWitness(ctx, c)
@@ -140,7 +156,7 @@ func (l load) prepare(ctx context.Context) error {
 	for _, p := range l.flow.Plugs {
 		twin.Note(fmt.Sprintf("plug %s %s %s %s %s %s", p.Name, p.Type, p.From, p.To, dash(p.Argument), dash(l.flow.Correlates(p.To))))
 	}
-	return nil
+	return l.createApps(ctx, c)
 }
 
 func (l load) objects() []*messages.Object {

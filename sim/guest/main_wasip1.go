@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/node/config"
 	"github.com/elasticcode/flow/internal/node/repair"
 	"github.com/elasticcode/flow/internal/node/shutdown"
+	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/sim/twin"
 )
 
@@ -68,10 +69,14 @@ func runNode() error {
 	if os.Getenv("SIM_EXPECT") != "" {
 		expect = int(number("SIM_EXPECT"))
 	}
+	var access string
+	if twin.OwnFlow().Visitors > 0 {
+		access = model.Closed
+	}
 	n, err := node.New(config.Config{
 		Zone: os.Getenv("SIM_ZONE"), SpreadDelay: spreadDelay, ScrubDelay: scrubDelay, External: externalCode(),
 		Data: "/data", Runtime: "/run", Name: os.Getenv("SIM_NAME"), Role: os.Getenv("SIM_NODE_ROLE"), Grace: grace,
-		Bind: ip, Advertise: ip, Port: basePort, Insecure: true, Join: words("SIM_JOIN"), Expect: expect, Partitions: twin.OwnFlow().Shards, Restored: os.Getenv("SIM_RESTORED") != "",
+		Bind: ip, Advertise: ip, Port: basePort, Insecure: true, Access: access, Join: words("SIM_JOIN"), Expect: expect, Partitions: twin.OwnFlow().Shards, Restored: os.Getenv("SIM_RESTORED") != "",
 		FeatureLevel: os.Getenv("SIM_FEATURES"), CPUs: int(number("SIM_CPUS")), Snapshot: number("SIM_SNAPSHOT"), Watchdog: []string{"none"}, Announce: os.Stderr,
 		Logger: slog.New(repairs{denials{slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: level})}}),
 	})

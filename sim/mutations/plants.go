@@ -96,7 +96,6 @@ const (
 	workflowWalk = "TestWorkflowResultsMatchTheirSteps"
 	statefulWalk = "TestStatefulCallsKeepTheirGuarantees"
 	orderWalk    = "TestRepeatedRepairsChargeEachOrderOnce"
-	topicWalk    = "TestEachSubscriberGetsEachCommittedMessage"
 	metricsWalk  = "TestMetricRowsSumToTheCompletions"
 
 	socketSinkWalk = "TestSocketSinkMakesOneCallForEachMatchingEnd"
@@ -212,9 +211,9 @@ func mutations() []mutation {
 		{bug: plant.BaseUnchecked, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.SubmitOnFailure, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.NotifyOnFailure, pkg: "sim/checkers", test: statefulWalk},
-		{bug: plant.PublishOnFailure, pkg: "sim/checkers", test: topicWalk},
-		{bug: plant.SwitchBeforeBind, pkg: "sim/checkers", test: topicWalk},
-		{bug: plant.DeliveryByOldRoute, pkg: "internal/state/scenario", test: "TestScenarios/shards/topics", story: true},
+		{bug: plant.PublishOnFailure, workload: "topics"},
+		{bug: plant.SwitchBeforeBind, workload: "topics"},
+		{bug: plant.DeliveryByOldRoute, workload: "topics"},
 		{bug: plant.ReminderLosesTags, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.StaleTagIndex, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.MapReadIgnoresTag, pkg: "sim/checkers", test: statefulWalk},
@@ -237,7 +236,7 @@ func mutations() []mutation {
 		{bug: plant.FollowerFiresPlugs, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.CheckpointBeforeItem, pkg: "sim/checkers", test: statefulWalk},
 		{bug: plant.KeyRecordLeaks, pkg: "sim/checkers", test: statefulWalk},
-		{bug: plant.CancelledMemberShifts, pkg: "sim/checkers", test: "TestEachMemberOfABatchGetsItsOwnOutcome"},
+		{bug: plant.CancelledMemberShifts, workload: "topics"},
 		{bug: plant.RepairIgnoresCode, pkg: "sim/checkers", test: orderWalk},
 		{bug: plant.KeyIgnoresRepair, pkg: "sim/checkers", test: orderWalk},
 
@@ -259,10 +258,10 @@ func mutations() []mutation {
 		{bug: plant.ExportOfHomeAlone, corpus: "long/moves.json"},
 		{bug: plant.HashGrantsAccess, pkg: "internal/api", test: "TestHashGrantsNoAccess", story: true},
 
-		{bug: plant.VersionAfterRead, pkg: "internal/api", test: "TestAChangeDuringARunIsNotLost", story: true},
-		{bug: plant.PrivateShared, pkg: "internal/api", test: "TestAViewThatAsksForItsCallerIsPrivate", story: true},
-		{bug: plant.LateConnect, pkg: "internal/state/scenario", test: "TestScenarios", story: true},
-		{bug: plant.MovedVisitStays, pkg: "internal/state/scenario", test: "TestScenarios", story: true},
+		{bug: plant.VersionAfterRead, workload: "visits"},
+		{bug: plant.PrivateShared, workload: "visits"},
+		{bug: plant.LateConnect, workload: "visits"},
+		{bug: plant.MovedVisitStays, workload: "visits"},
 
 		{bug: plant.FounderBootstraps, pkg: "internal/node", test: "TestAFounderBootstrapsNoGroupTwice", story: true},
 		{bug: plant.ManualRepairsOverlap, pkg: "internal/state/model/servers", test: "TestARunningServersManualRepairWaitsForOthers", story: true},

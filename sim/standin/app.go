@@ -28,6 +28,8 @@ type Function struct {
 	Takes []string
 	Time  time.Duration // the maximum duration of an attempt, or 0 for the worker's default
 	Fails float64       // the fraction of attempts that raise an exception
+
+	Settings []string // that an App declares, as NAME=VALUE
 }
 
 // The actor class and its methods.

@@ -14,6 +14,9 @@ type Row struct {
 	Token string `json:"token"` // unique, and secret to all other callers
 }
 
+// NewRow returns a row with a new token.
+func NewRow(rng *rand.Rand, key string) Row { return Row{key, fmt.Sprintf("t%016x", rng.Uint64())} }
+
 // Result returns the result of a row's call.
 func (r Row) Result() []byte { return encode("stored " + r.Token) }
 
@@ -28,7 +31,7 @@ func BatchSockets() []Socket {
 func BatchScenario(rng *rand.Rand) (actions []Action) {
 	target := []string{"shop.bulk", "bank.ledger"}[rng.IntN(2)]
 	row := func() *messages.Arguments {
-		return arguments(Row{fmt.Sprint("k", rng.IntN(2)), fmt.Sprintf("t%016x", rng.Uint64())})
+		return arguments(NewRow(rng, fmt.Sprint("k", rng.IntN(2))))
 	}
 	calls := 1 + rng.IntN(6)
 	for range calls {

@@ -41,10 +41,11 @@ type child struct {
 
 	openInput func(hash [32]byte) (*os.File, error)
 
-	runner       *standin.Runner // nil unless the worker serves standin.Module
+	runner       *standin.Runner // nil unless the worker serves standin.Module or an app
+	app          *standin.App
 	reportsCosts bool
 	commit       string
-	manifest     []byte        // of an external node's app
+	manifest     []byte        // of an app
 	reader       *bufio.Reader // of requests
 	early        []request     // calls that arrived while a generator waited
 }
@@ -97,6 +98,8 @@ func (c *child) serve(q request, v Vice) (followed, lives bool) {
 		end.Outcome, end.Result, end.Failure = c.runWithBlobs(function, known, q)
 	} else if c.runner == nil {
 		end.Outcome, end.Result, end.Failure = function.run(known, q)
+	} else if c.app != nil {
+		end = c.runApp(q)
 	} else if end = c.runStateful(q); end == nil {
 		return false, c.leave(q)
 	}

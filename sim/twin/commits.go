@@ -9,12 +9,12 @@ import (
 // told is a state machine whose entries somebody is told of.
 type told struct {
 	raftstore.Machine
-	tell func(index uint64, entry []byte)
+	tell func(index uint64, entry messages.Entry)
 }
 
 // ApplyEntry tells of an entry before it is applied: what it does to the state
 // is found out again, elsewhere.
 func (t told) ApplyEntry(tx kv.Tx, index uint64, now int64, commands []messages.Command) ([]messages.Result, error) {
-	t.tell(index, messages.Entry{Time: now, Commands: commands}.Append(nil))
+	t.tell(index, messages.Entry{Time: now, Commands: commands})
 	return t.Machine.ApplyEntry(tx, index, now, commands)
 }

@@ -64,6 +64,12 @@ type Flow struct {
 	Matches bool `json:"matches,omitempty" yaml:"matches"` // all calls of the stateful clients wait for answers with a match
 
 	Deployments bool `json:"deployments,omitempty" yaml:"deployments"` // a client repeatedly replaces the code, and calls it
+
+	Topics bool `json:"topics,omitempty" yaml:"topics"` // methods and clients publish to the subscribers of standin.Market
+
+	// Visitors is the number of clients that make short visits to the actors of standin.Lobby, beside pages that
+	// stay. Pages need scoped tokens, so the network then requires authentication.
+	Visitors int `json:"visitors,omitempty" yaml:"visitors"`
 }
 
 // Function is one in every module. It gives back its name and its arguments,
@@ -204,6 +210,9 @@ func (f *Flow) Validate() error {
 	if f.Subscribers < 0 || f.Subscribers > maxStateful || f.Subscribers > 0 && f.Stateful == 0 {
 		return fmt.Errorf("invalid subscribers %d: must be from 0 to %d, and needs stateful", f.Subscribers, maxStateful)
 	}
+	if f.Visitors < 0 || f.Visitors > maxStateful {
+		return fmt.Errorf("invalid visitors %d: must be from 0 to %d", f.Visitors, maxStateful)
+	}
 	if f.Readers < 0 || f.Readers > maxStateful || f.Readers > 0 && f.Stateful == 0 {
 		return fmt.Errorf("invalid readers %d: must be from 0 to %d, and needs stateful", f.Readers, maxStateful)
 	}
@@ -225,7 +234,7 @@ func (f *Flow) Validate() error {
 	if f.Concurrency < 0 || f.Concurrency > maxParts {
 		return fmt.Errorf("invalid concurrency %d: must be from 1 to %d", f.Concurrency, maxParts)
 	}
-	if len(f.Calls) == 0 {
+	if len(f.Calls) == 0 && len(f.Apps()) == 0 {
 		return fmt.Errorf("the flow has no calls: list at least one socket under calls")
 	}
 	functions, processors, sockets := map[string]Function{}, map[string]bool{}, map[string][]string{} // what each takes
@@ -241,6 +250,9 @@ func (f *Flow) Validate() error {
 		}
 		if f.usesStandin() && slices.Contains(standin.Processors, p.Name) {
 			return &Mistake{p.Name, fmt.Sprintf("processor name %q is reserved when stateful or repairers is set", p.Name)}
+		}
+		if slices.ContainsFunc(f.Apps(), func(a standin.App) bool { return a.Name == p.Name }) {
+			return &Mistake{p.Name, fmt.Sprintf("processor name %q is reserved when topics or visitors is set", p.Name)}
 		}
 		processors[p.Name] = true
 	}
@@ -381,12 +393,15 @@ func (f *Flow) Slots() (n int) {
 	if f.usesStandin() {
 		n += len(standin.Processors) * standin.Slots
 	}
+	for _, app := range f.Apps() {
+		n += app.Slots
+	}
 	return n
 }
 
 // SharedCalls returns how many calls one node may run on the wide slots of all processors.
 func (f *Flow) SharedCalls() int {
-	processors := len(f.Processors)
+	processors := len(f.Processors) + len(f.Apps())
 	if f.usesStandin() {
 		processors += len(standin.Processors)
 	}

@@ -31,9 +31,11 @@ const (
 )
 
 // statefulFlow describes the functions of standin.Module.
-func statefulFlow() *Flow {
+func statefulFlow() *Flow { return flowOf(standin.Functions) }
+
+func flowOf(functions []standin.Function) *Flow {
 	f := &Flow{}
-	for _, x := range standin.Functions {
+	for _, x := range functions {
 		f.Functions = append(f.Functions, Function{Name: x.Name, Takes: x.Takes, Time: Duration(x.Time), kind: x.Kind})
 	}
 	return f
@@ -68,6 +70,8 @@ type callContext struct {
 	Checkpoint json.RawMessage
 	State      json.RawMessage
 	Tag, After string
+	Subject    string
+	Visits     []struct{ ID, Subject string }
 	ActorID    string            `json:"actor_id"`
 	RunAhead   bool              `json:"run_ahead"`
 	RunTags    map[string]string `json:"run_tags"`
@@ -119,6 +123,10 @@ func (q request) start() (*messages.Start, error) {
 	s.Kind = messages.FunctionKind(messages.FunctionKind_value["FUNCTION_"+strings.ToUpper(c.Kind)])
 	s.State, s.Checkpoint = c.State, c.Checkpoint
 	s.ActorId, s.StateTag, s.RunAhead, s.After = c.ActorID, c.Tag, c.RunAhead, c.After
+	s.Subject = c.Subject
+	for _, v := range c.Visits {
+		s.Visits = append(s.Visits, &messages.Visit{Id: v.ID, Subject: v.Subject})
+	}
 	if tenant, ok := c.RunTags["tenant"]; ok {
 		s.RunTags = &messages.RunTags{Pairs: []string{"tenant=" + tenant}}
 	}
@@ -166,7 +174,7 @@ func changesFrame(seq uint64, c *messages.Changes) []byte {
 	var requests, reminders, awaits, replies []object
 	for _, r := range c.Requests {
 		requests = append(requests, object{"kind": strings.ToLower(strings.TrimPrefix(r.Kind.String(), "REQUEST_")), "number": r.Number, "target": r.Target, "run_tags": r.RunTags,
-			"args": argumentList(r.Arguments), "delay": r.Delay, "of": r.Of, "event": r.Event, "digest": hex.EncodeToString(r.Digest), "ordinal": r.Ordinal, "awaited": r.Awaited})
+			"args": argumentList(r.Arguments), "delay": r.Delay, "of": r.Of, "event": r.Event, "digest": hex.EncodeToString(r.Digest), "ordinal": r.Ordinal, "awaited": r.Awaited, "routing_key": r.RoutingKey})
 	}
 	for _, r := range c.Reminders {
 		reminders = append(reminders, object{"method": r.Method, "after": r.After, "every": r.Every, "cancel": r.Cancel})

@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
+	"github.com/elasticcode/flow/internal/state/commitlevel"
 	"github.com/elasticcode/flow/internal/worker"
 	"github.com/elasticcode/flow/internal/worker/protocol"
 	"github.com/elasticcode/flow/messages"
@@ -23,6 +24,9 @@ const Commit = "5100000000000000000000000000000000000051"
 
 func (s Source) Inspect(_ context.Context, p *messages.Processor) (string, []*messages.Function, error) {
 	commit := cmp.Or(p.GetCommit(), Commit)
+	if _, isApp := standin.FindApp(p.GetModule()); isApp {
+		return commit, nil, nil // only its workers know its functions
+	}
 	if p.GetModule() == standin.Module {
 		functions := statefulFlow().signatures()
 		if s.Flow.Indexes {
@@ -45,7 +49,8 @@ func (s Source) Prepare(ctx context.Context, p *messages.Processor, _ func(strin
 	case <-ctx.Done():
 		return messages.Environment{}, ctx.Err()
 	}
-	return messages.Environment{Interpreter: "/simulated", Dir: "/simulated", Module: p.GetModule(), Commit: p.GetResolvedCommit(), Concurrency: s.Flow.Concurrency}, nil
+	return messages.Environment{Interpreter: "/simulated", Dir: "/simulated", Module: p.GetModule(), Commit: p.GetResolvedCommit(), Concurrency: s.Flow.Concurrency,
+		Strict: commitlevel.IsStrict(p)}, nil
 }
 
 // Workers runs the flow's functions without a process, at the other end of the
@@ -64,8 +69,10 @@ func (n Workers) Start(_ context.Context, env messages.Environment, events func(
 	w := &Worker{Pipe: protocol.NewPipe(requests), requests: requests, killed: make(chan struct{})}
 	c := &child{flow: n.Flow, commit: env.Commit, note: n.Note, vice: n.Vice, until: n.Until, begins: w.Begins, requests: requests, answers: answers, killed: w.killed, told: make(chan struct{})}
 	if env.Module == standin.Module {
-		c.flow, c.runner = statefulFlow(), standin.NewRunner(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
-		c.reportsCosts = n.Flow.Costs
+		c.flow, c.runner, c.reportsCosts = statefulFlow(), newRunner(), n.Flow.Costs
+	} else if app, ok := standin.FindApp(env.Module); ok {
+		c.runner = newRunner()
+		c.load(app)
 	}
 	if messages.IsVersion(env.Commit) {
 		c.manifest, _ = protojson.Marshal(&messages.Manifest{Functions: c.flow.signatures()}) // the names are valid text
@@ -88,6 +95,10 @@ func (n Workers) Start(_ context.Context, env messages.Environment, events func(
 		events(worker.Exited{Reason: reason, Loaded: loaded, Unfinished: w.Unfinished()})
 	}()
 	return w, nil
+}
+
+func newRunner() *standin.Runner {
+	return standin.NewRunner(rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
 }
 
 // Worker is the node's side of one.

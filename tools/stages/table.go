@@ -214,7 +214,10 @@ var stages = []stage{
 		` + goTest + ` -count=1 -tags e2e,grpcnotrace ./internal/fault/plant
 		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only cut-result,requeue-dropped,lifo-gate,late-result,tick-twice,change-sent-early,stall-ignored,old-version-takes-over
 		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only starts-not-sent,timers-not-set,stale-read,slot-ignores-pin,read-skips-index,read-uncommitted,key-lookup-skipped
-		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only marker-missing,actor-leaves-with-call,export-of-home-alone,position-not-continued,cost-corrected-twice`},
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only marker-missing,actor-leaves-with-call,export-of-home-alone,position-not-continued,cost-corrected-twice
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only lender-keeps-slot,place-freed-on-start,key-forgets-running
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only publish-on-failure,switch-before-bind,delivery-by-old-route,cancelled-member-shifts
+		go run -tags plant,grpcnotrace ./sim/mutations --rounds 1 --only version-after-read,private-shared,late-connect,moved-visit-stays`},
 }
 
 // These are the parts that several scripts share.
