@@ -1218,6 +1218,9 @@ func appendCall(b []byte, m *Call) []byte {
 	if m.LeasedBatch != nil {
 		b = appendIn(b, 1127, m.LeasedBatch, appendLeasedBatch)
 	}
+	if m.Resumption != nil {
+		b = appendIn(b, 1260, m.Resumption, appendResumption)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -1248,6 +1251,7 @@ func validCall(m *Call) bool {
 		wire.Valid(m.SetTags...) &&
 		(m.Charge == nil || validCharge(m.Charge)) &&
 		(m.LeasedBatch == nil || validLeasedBatch(m.LeasedBatch)) &&
+		(m.Resumption == nil || validResumption(m.Resumption)) &&
 		wire.Valid(m.GetSocket(), m.GetName(), m.GetOwner(), m.GetWaiting(), m.GetSession(), m.GetSlot(), m.GetCommit(), m.GetNode(), m.GetPlug(), m.GetRoutingKey(), m.GetMailboxKey(), m.GetStalled(), m.GetCause(), m.GetAfter(), m.GetNeededVersion(), m.GetTriedVersion(), m.GetSameCommit(), m.GetResolveKey(), m.GetSharedLimit(), m.GetLimitKey(), m.GetInput(), m.GetMisfit(), m.GetMisfitTag(), m.GetPlugsOf())
 }
 
@@ -1387,6 +1391,27 @@ func validClosure(m *Closure) bool {
 	}
 	return wire.Valid(m.Tags...) &&
 		wire.Valid(m.GetName(), m.GetSharedLimit())
+}
+
+func appendResumption(b []byte, m *Resumption) []byte {
+	if len(m.Call) > 0 {
+		b = wire.Element(b, 1, m.Call)
+	}
+	if m.Due != 0 {
+		b = wire.Number(b, 2, m.Due)
+	}
+	if len(m.Holds) > 0 {
+		b = wire.Each(b, 3, m.Holds)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validResumption(m *Resumption) bool {
+	if m == nil {
+		return true
+	}
+	return wire.Valid(m.Holds...) &&
+		wire.Valid()
 }
 
 func appendEvent(b []byte, m *Event) []byte {
@@ -2252,6 +2277,9 @@ func appendCallOfBlock(b []byte, m *Call) []byte {
 	if m.LeasedBatch != nil {
 		b = appendIn(b, 1127, m.LeasedBatch, appendLeasedBatch)
 	}
+	if m.Resumption != nil {
+		b = appendIn(b, 1260, m.Resumption, appendResumption)
+	}
 	return append(b, m.unknownFields...)
 }
 
@@ -2884,6 +2912,11 @@ func (r *reader) readCall(m *Call, events *firstEvents) {
 			v := new(LeasedBatch)
 			r.byProtobuf(v)
 			m.LeasedBatch = v
+		case 1260<<3 | text:
+			r.bad = r.bad || m.Resumption != nil // protobuf would merge them
+			v := new(Resumption)
+			r.byProtobuf(v)
+			m.Resumption = v
 		default:
 			r.bad = true
 		}

@@ -1333,26 +1333,27 @@ type Call struct {
 	Content  []byte `protobuf:"bytes,20,opt,name=content,proto3" json:"content,omitempty"`   // 16 bytes: hash of socket and arguments, for the same key sent again
 	Size     uint64 `protobuf:"varint,33,opt,name=size,proto3" json:"size,omitempty"`        // bytes of the arguments
 	// Set on acceptance: origin.
-	Tracking   []byte   `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"` // the run: id of the call that began it
-	Parent     []byte   `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`     // call that caused it
-	Taskparent []byte   `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
-	Flowparent []byte   `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
-	Trace      []byte   `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                             // where it stands in a trace that came from outside (messages/trace.go); none: its run is its trace
-	Step       *Step    `protobuf:"bytes,60,opt,name=step,proto3" json:"step,omitempty"`                               // of a call that a workflow made: which one
-	Plug       string   `protobuf:"bytes,37,opt,name=plug,proto3" json:"plug,omitempty"`                               // name of the plug that it came by, or that completed it at a gate
-	Replaces   []byte   `protobuf:"bytes,940,opt,name=replaces,proto3" json:"replaces,omitempty"`                      // the failed or cancelled call whose placeholders its result fills; from Level080 on
-	Written    int64    `protobuf:"varint,960,opt,name=written,proto3" json:"written,omitempty"`                       // when its arguments were written, if that was before it was received; from Level080 on
-	PlugsOf    string   `protobuf:"bytes,961,opt,name=plugs_of,json=plugsOf,proto3" json:"plugs_of,omitempty"`         // of a rerun of a returned workflow: the socket whose RESULT plugs get its result; from Level080 on
-	Parents    [][]byte `protobuf:"bytes,38,rep,name=parents,proto3" json:"parents,omitempty"`                         // of a call formed at a gate: the calls that its arguments came from
-	Arrivals   [][]byte `protobuf:"bytes,39,rep,name=arrivals,proto3" json:"arrivals,omitempty"`                       // of a call formed at a gate: the arrivals that it consumed
-	RoutingKey string   `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // of a publish, and of the calls that came of it
-	Asked      []byte   `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`                            // of an ask: the durable call that is to reply
-	RelayOf    []byte   `protobuf:"bytes,910,opt,name=relay_of,json=relayOf,proto3" json:"relay_of,omitempty"`         // the call of another shard that follows this one; see HOLD_RELAYED
-	Tick       int64    `protobuf:"varint,46,opt,name=tick,proto3" json:"tick,omitempty"`                              // of a call that a schedule made: its nominal time, microseconds
-	Hops       uint32   `protobuf:"varint,36,opt,name=hops,proto3" json:"hops,omitempty"`                              // plugs that its run went through until it came about, and functions that answered with a workflow
-	CatchUp    bool     `protobuf:"varint,47,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`         // the tick was missed, and this call makes up for it
-	Reminder   bool     `protobuf:"varint,90,opt,name=reminder,proto3" json:"reminder,omitempty"`                      // an actor set this call as a reminder
-	Blocking   bool     `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                     // see Enqueue.blocking
+	Tracking   []byte      `protobuf:"bytes,10,opt,name=tracking,proto3" json:"tracking,omitempty"` // the run: id of the call that began it
+	Parent     []byte      `protobuf:"bytes,11,opt,name=parent,proto3" json:"parent,omitempty"`     // call that caused it
+	Taskparent []byte      `protobuf:"bytes,12,opt,name=taskparent,proto3" json:"taskparent,omitempty"`
+	Flowparent []byte      `protobuf:"bytes,13,opt,name=flowparent,proto3" json:"flowparent,omitempty"`
+	Trace      []byte      `protobuf:"bytes,70,opt,name=trace,proto3" json:"trace,omitempty"`                             // where it stands in a trace that came from outside (messages/trace.go); none: its run is its trace
+	Step       *Step       `protobuf:"bytes,60,opt,name=step,proto3" json:"step,omitempty"`                               // of a call that a workflow made: which one
+	Plug       string      `protobuf:"bytes,37,opt,name=plug,proto3" json:"plug,omitempty"`                               // name of the plug that it came by, or that completed it at a gate
+	Replaces   []byte      `protobuf:"bytes,940,opt,name=replaces,proto3" json:"replaces,omitempty"`                      // the failed or cancelled call whose placeholders its result fills; from Level080 on
+	Written    int64       `protobuf:"varint,960,opt,name=written,proto3" json:"written,omitempty"`                       // when its arguments were written, if that was before it was received; from Level080 on
+	PlugsOf    string      `protobuf:"bytes,961,opt,name=plugs_of,json=plugsOf,proto3" json:"plugs_of,omitempty"`         // of a rerun of a returned workflow: the socket whose RESULT plugs get its result; from Level080 on
+	Parents    [][]byte    `protobuf:"bytes,38,rep,name=parents,proto3" json:"parents,omitempty"`                         // of a call formed at a gate: the calls that its arguments came from
+	Arrivals   [][]byte    `protobuf:"bytes,39,rep,name=arrivals,proto3" json:"arrivals,omitempty"`                       // of a call formed at a gate: the arrivals that it consumed
+	RoutingKey string      `protobuf:"bytes,41,opt,name=routing_key,json=routingKey,proto3" json:"routing_key,omitempty"` // of a publish, and of the calls that came of it
+	Asked      []byte      `protobuf:"bytes,150,opt,name=asked,proto3" json:"asked,omitempty"`                            // of an ask: the durable call that is to reply
+	RelayOf    []byte      `protobuf:"bytes,910,opt,name=relay_of,json=relayOf,proto3" json:"relay_of,omitempty"`         // the call of another shard that follows this one; see HOLD_RELAYED
+	Resumption *Resumption `protobuf:"bytes,1260,opt,name=resumption,proto3" json:"resumption,omitempty"`                 // of a redrive, or of a call that a relay has brought to its earlier workflow; from Level080 on
+	Tick       int64       `protobuf:"varint,46,opt,name=tick,proto3" json:"tick,omitempty"`                              // of a call that a schedule made: its nominal time, microseconds
+	Hops       uint32      `protobuf:"varint,36,opt,name=hops,proto3" json:"hops,omitempty"`                              // plugs that its run went through until it came about, and functions that answered with a workflow
+	CatchUp    bool        `protobuf:"varint,47,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`         // the tick was missed, and this call makes up for it
+	Reminder   bool        `protobuf:"varint,90,opt,name=reminder,proto3" json:"reminder,omitempty"`                      // an actor set this call as a reminder
+	Blocking   bool        `protobuf:"varint,130,opt,name=blocking,proto3" json:"blocking,omitempty"`                     // see Enqueue.blocking
 	// Set on acceptance: how to run it.
 	Priority       int32        `protobuf:"varint,19,opt,name=priority,proto3" json:"priority,omitempty"` // higher first
 	Kind           FunctionKind `protobuf:"varint,82,opt,name=kind,proto3,enum=flow.v1.FunctionKind" json:"kind,omitempty"`
@@ -1646,6 +1647,13 @@ func (x *Call) GetAsked() []byte {
 func (x *Call) GetRelayOf() []byte {
 	if x != nil {
 		return x.RelayOf
+	}
+	return nil
+}
+
+func (x *Call) GetResumption() *Resumption {
+	if x != nil {
+		return x.Resumption
 	}
 	return nil
 }
@@ -6400,7 +6408,7 @@ type EndedStep struct {
 	Parent        []byte                 `protobuf:"bytes,9,opt,name=parent,proto3" json:"parent,omitempty"`     // with Step.request: the ID of the durable call
 	Metrics       *ChildMetrics          `protobuf:"bytes,790,opt,name=metrics,proto3" json:"metrics,omitempty"` // of a durable call's child that is not a step; from LevelChildMetrics on
 	Commit        string                 `protobuf:"bytes,610,opt,name=commit,proto3" json:"commit,omitempty"`   // with Step.request: as in TurnInput; from LevelBulkRepair on
-	Relay         []byte                 `protobuf:"bytes,910,opt,name=relay,proto3" json:"relay,omitempty"`     // if set, the report is for this relayed call, and step is unset
+	Relay         []byte                 `protobuf:"bytes,910,opt,name=relay,proto3" json:"relay,omitempty"`     // if set, the report is for this relayed call, and step has only the trail of next
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8946,6 +8954,7 @@ type ConfigureSocket struct {
 	Abandoned      string                 `protobuf:"bytes,530,opt,name=abandoned,proto3" json:"abandoned,omitempty"`                                 // if set, a forced removal fails the calls with this message; from LevelExpectedSockets on
 	Route          *Route                 `protobuf:"bytes,910,opt,name=route,proto3" json:"route,omitempty"`                                         // unset if the processor has no shards
 	LatestKey      int64                  `protobuf:"varint,911,opt,name=latest_key,json=latestKey,proto3" json:"latest_key,omitempty"`               // the partition sets it to its newest key's time when the route changes, in milliseconds
+	Drained        bool                   `protobuf:"varint,1260,opt,name=drained,proto3" json:"drained,omitempty"`                                   // the partition sets it when it removes a socket with shards without force; from Level080 on
 	Webhook        bool                   `protobuf:"varint,947,opt,name=webhook,proto3" json:"webhook,omitempty"`                                    // its function is a webhook; from Level080 on
 	GateAtHome     bool                   `protobuf:"varint,948,opt,name=gate_at_home,json=gateAtHome,proto3" json:"gate_at_home,omitempty"`          // away from home: it has a gate, and its route has a key
 	On             string                 `protobuf:"bytes,1032,opt,name=on,proto3" json:"on,omitempty"`                                              // of a method that is a hook: OnConnect or OnDisconnect; from Level080 on
@@ -9256,6 +9265,13 @@ func (x *ConfigureSocket) GetLatestKey() int64 {
 		return x.LatestKey
 	}
 	return 0
+}
+
+func (x *ConfigureSocket) GetDrained() bool {
+	if x != nil {
+		return x.Drained
+	}
+	return false
 }
 
 func (x *ConfigureSocket) GetWebhook() bool {
@@ -15831,6 +15847,8 @@ type SendCall struct {
 	Tick          int64                  `protobuf:"varint,945,opt,name=tick,proto3" json:"tick,omitempty"`
 	CatchUp       bool                   `protobuf:"varint,946,opt,name=catch_up,json=catchUp,proto3" json:"catch_up,omitempty"`
 	BatchLimit    uint32                 `protobuf:"varint,965,opt,name=batch_limit,json=batchLimit,proto3" json:"batch_limit,omitempty"` // with relay_of: as in Call; from Level080 on
+	Resumption    *Resumption            `protobuf:"bytes,1260,opt,name=resumption,proto3" json:"resumption,omitempty"`                   // with relay_of: as in Call; from Level080 on
+	Returned      *ReturnedWorkflow      `protobuf:"bytes,1261,opt,name=returned,proto3" json:"returned,omitempty"`                       // with resumption: set if the function has already run
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -15963,6 +15981,143 @@ func (x *SendCall) GetBatchLimit() uint32 {
 	return 0
 }
 
+func (x *SendCall) GetResumption() *Resumption {
+	if x != nil {
+		return x.Resumption
+	}
+	return nil
+}
+
+func (x *SendCall) GetReturned() *ReturnedWorkflow {
+	if x != nil {
+		return x.Returned
+	}
+	return nil
+}
+
+// Resumption links a call to the earlier call whose workflow it resumes, if its function returns the same one.
+type Resumption struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Call  []byte                 `protobuf:"bytes,1,opt,name=call,proto3" json:"call,omitempty"` // the earlier call, which can be in another shard
+	// The other fields are set if the function has run in another shard, where its follower still holds its key.
+	Due           int64    `protobuf:"varint,2,opt,name=due,proto3" json:"due,omitempty"`    // when its deadline started, in microseconds
+	Holds         []string `protobuf:"bytes,3,rep,name=holds,proto3" json:"holds,omitempty"` // as in Step
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Resumption) Reset() {
+	*x = Resumption{}
+	mi := &file_messages_commands_proto_msgTypes[152]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Resumption) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Resumption) ProtoMessage() {}
+
+func (x *Resumption) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[152]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Resumption.ProtoReflect.Descriptor instead.
+func (*Resumption) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+}
+
+func (x *Resumption) GetCall() []byte {
+	if x != nil {
+		return x.Call
+	}
+	return nil
+}
+
+func (x *Resumption) GetDue() int64 {
+	if x != nil {
+		return x.Due
+	}
+	return 0
+}
+
+func (x *Resumption) GetHolds() []string {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+// ReturnedWorkflow is the outcome of an attempt that has run in another shard.
+type ReturnedWorkflow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Workflow      *StartWorkflow         `protobuf:"bytes,1,opt,name=workflow,proto3" json:"workflow,omitempty"`
+	Brings        [][]byte               `protobuf:"bytes,2,rep,name=brings,proto3" json:"brings,omitempty"`   // references of all large values that this message names
+	Attempt       *Call                  `protobuf:"bytes,3,opt,name=attempt,proto3" json:"attempt,omitempty"` // the fields that the call's attempts have set, with the last one's log
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReturnedWorkflow) Reset() {
+	*x = ReturnedWorkflow{}
+	mi := &file_messages_commands_proto_msgTypes[153]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReturnedWorkflow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReturnedWorkflow) ProtoMessage() {}
+
+func (x *ReturnedWorkflow) ProtoReflect() protoreflect.Message {
+	mi := &file_messages_commands_proto_msgTypes[153]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReturnedWorkflow.ProtoReflect.Descriptor instead.
+func (*ReturnedWorkflow) Descriptor() ([]byte, []int) {
+	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+}
+
+func (x *ReturnedWorkflow) GetWorkflow() *StartWorkflow {
+	if x != nil {
+		return x.Workflow
+	}
+	return nil
+}
+
+func (x *ReturnedWorkflow) GetBrings() [][]byte {
+	if x != nil {
+		return x.Brings
+	}
+	return nil
+}
+
+func (x *ReturnedWorkflow) GetAttempt() *Call {
+	if x != nil {
+		return x.Attempt
+	}
+	return nil
+}
+
 // AppendItems commits items and a checkpoint of a running attempt, which keeps its lease. The reply is
 // Completed, with stale set if the lease has ended. While an ITEM plug's target is full, the command
 // is rejected with EXHAUSTED and must be sent again.
@@ -15981,7 +16136,7 @@ type AppendItems struct {
 
 func (x *AppendItems) Reset() {
 	*x = AppendItems{}
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15993,7 +16148,7 @@ func (x *AppendItems) String() string {
 func (*AppendItems) ProtoMessage() {}
 
 func (x *AppendItems) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[152]
+	mi := &file_messages_commands_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16006,7 +16161,7 @@ func (x *AppendItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendItems.ProtoReflect.Descriptor instead.
 func (*AppendItems) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{152}
+	return file_messages_commands_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *AppendItems) GetSession() string {
@@ -16105,7 +16260,7 @@ type TurnInput struct {
 
 func (x *TurnInput) Reset() {
 	*x = TurnInput{}
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16117,7 +16272,7 @@ func (x *TurnInput) String() string {
 func (*TurnInput) ProtoMessage() {}
 
 func (x *TurnInput) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[153]
+	mi := &file_messages_commands_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16130,7 +16285,7 @@ func (x *TurnInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnInput.ProtoReflect.Descriptor instead.
 func (*TurnInput) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{153}
+	return file_messages_commands_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *TurnInput) GetKind() InputKind {
@@ -16305,7 +16460,7 @@ type Turn struct {
 
 func (x *Turn) Reset() {
 	*x = Turn{}
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16317,7 +16472,7 @@ func (x *Turn) String() string {
 func (*Turn) ProtoMessage() {}
 
 func (x *Turn) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[154]
+	mi := &file_messages_commands_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16330,7 +16485,7 @@ func (x *Turn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Turn.ProtoReflect.Descriptor instead.
 func (*Turn) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{154}
+	return file_messages_commands_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Turn) GetNumber() uint32 {
@@ -16491,7 +16646,7 @@ type TurnStart struct {
 
 func (x *TurnStart) Reset() {
 	*x = TurnStart{}
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16503,7 +16658,7 @@ func (x *TurnStart) String() string {
 func (*TurnStart) ProtoMessage() {}
 
 func (x *TurnStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[155]
+	mi := &file_messages_commands_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16516,7 +16671,7 @@ func (x *TurnStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnStart.ProtoReflect.Descriptor instead.
 func (*TurnStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{155}
+	return file_messages_commands_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *TurnStart) GetTurn() *Turn {
@@ -16647,7 +16802,7 @@ type StepStart struct {
 
 func (x *StepStart) Reset() {
 	*x = StepStart{}
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16659,7 +16814,7 @@ func (x *StepStart) String() string {
 func (*StepStart) ProtoMessage() {}
 
 func (x *StepStart) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[156]
+	mi := &file_messages_commands_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16672,7 +16827,7 @@ func (x *StepStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepStart.ProtoReflect.Descriptor instead.
 func (*StepStart) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{156}
+	return file_messages_commands_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *StepStart) GetParent() []byte {
@@ -16738,7 +16893,7 @@ type TurnOffer struct {
 
 func (x *TurnOffer) Reset() {
 	*x = TurnOffer{}
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16750,7 +16905,7 @@ func (x *TurnOffer) String() string {
 func (*TurnOffer) ProtoMessage() {}
 
 func (x *TurnOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[157]
+	mi := &file_messages_commands_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16763,7 +16918,7 @@ func (x *TurnOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnOffer.ProtoReflect.Descriptor instead.
 func (*TurnOffer) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{157}
+	return file_messages_commands_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *TurnOffer) GetInput() uint32 {
@@ -16811,7 +16966,7 @@ type Orphan struct {
 
 func (x *Orphan) Reset() {
 	*x = Orphan{}
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16823,7 +16978,7 @@ func (x *Orphan) String() string {
 func (*Orphan) ProtoMessage() {}
 
 func (x *Orphan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[158]
+	mi := &file_messages_commands_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16836,7 +16991,7 @@ func (x *Orphan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orphan.ProtoReflect.Descriptor instead.
 func (*Orphan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{158}
+	return file_messages_commands_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Orphan) GetCall() []byte {
@@ -16861,7 +17016,7 @@ type RerunCall struct {
 
 func (x *RerunCall) Reset() {
 	*x = RerunCall{}
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16873,7 +17028,7 @@ func (x *RerunCall) String() string {
 func (*RerunCall) ProtoMessage() {}
 
 func (x *RerunCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[159]
+	mi := &file_messages_commands_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16886,7 +17041,7 @@ func (x *RerunCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RerunCall.ProtoReflect.Descriptor instead.
 func (*RerunCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{159}
+	return file_messages_commands_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *RerunCall) GetCall() *Enqueue {
@@ -16950,7 +17105,7 @@ type Repetition struct {
 
 func (x *Repetition) Reset() {
 	*x = Repetition{}
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16962,7 +17117,7 @@ func (x *Repetition) String() string {
 func (*Repetition) ProtoMessage() {}
 
 func (x *Repetition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[160]
+	mi := &file_messages_commands_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16975,7 +17130,7 @@ func (x *Repetition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repetition.ProtoReflect.Descriptor instead.
 func (*Repetition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{160}
+	return file_messages_commands_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Repetition) GetNote() string {
@@ -17067,7 +17222,7 @@ type CopiedHead struct {
 
 func (x *CopiedHead) Reset() {
 	*x = CopiedHead{}
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17079,7 +17234,7 @@ func (x *CopiedHead) String() string {
 func (*CopiedHead) ProtoMessage() {}
 
 func (x *CopiedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[161]
+	mi := &file_messages_commands_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17092,7 +17247,7 @@ func (x *CopiedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedHead.ProtoReflect.Descriptor instead.
 func (*CopiedHead) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{161}
+	return file_messages_commands_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *CopiedHead) GetRerunOf() []byte {
@@ -17176,7 +17331,7 @@ type CopiedRecorder struct {
 
 func (x *CopiedRecorder) Reset() {
 	*x = CopiedRecorder{}
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17188,7 +17343,7 @@ func (x *CopiedRecorder) String() string {
 func (*CopiedRecorder) ProtoMessage() {}
 
 func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[162]
+	mi := &file_messages_commands_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17201,7 +17356,7 @@ func (x *CopiedRecorder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedRecorder.ProtoReflect.Descriptor instead.
 func (*CopiedRecorder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{162}
+	return file_messages_commands_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *CopiedRecorder) GetId() []byte {
@@ -17232,7 +17387,7 @@ type CopiedEntry struct {
 
 func (x *CopiedEntry) Reset() {
 	*x = CopiedEntry{}
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17244,7 +17399,7 @@ func (x *CopiedEntry) String() string {
 func (*CopiedEntry) ProtoMessage() {}
 
 func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[163]
+	mi := &file_messages_commands_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17257,7 +17412,7 @@ func (x *CopiedEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEntry.ProtoReflect.Descriptor instead.
 func (*CopiedEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{163}
+	return file_messages_commands_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *CopiedEntry) GetArguments() *Arguments {
@@ -17309,7 +17464,7 @@ type CopiedPosition struct {
 
 func (x *CopiedPosition) Reset() {
 	*x = CopiedPosition{}
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17321,7 +17476,7 @@ func (x *CopiedPosition) String() string {
 func (*CopiedPosition) ProtoMessage() {}
 
 func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[164]
+	mi := &file_messages_commands_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17334,7 +17489,7 @@ func (x *CopiedPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedPosition.ProtoReflect.Descriptor instead.
 func (*CopiedPosition) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{164}
+	return file_messages_commands_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *CopiedPosition) GetTopic() []byte {
@@ -17384,7 +17539,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17396,7 +17551,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[165]
+	mi := &file_messages_commands_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17409,7 +17564,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{165}
+	return file_messages_commands_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *JournalPiece) GetFrom() uint32 {
@@ -17446,7 +17601,7 @@ type SetHeir struct {
 
 func (x *SetHeir) Reset() {
 	*x = SetHeir{}
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17458,7 +17613,7 @@ func (x *SetHeir) String() string {
 func (*SetHeir) ProtoMessage() {}
 
 func (x *SetHeir) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[166]
+	mi := &file_messages_commands_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17471,7 +17626,7 @@ func (x *SetHeir) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHeir.ProtoReflect.Descriptor instead.
 func (*SetHeir) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{166}
+	return file_messages_commands_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *SetHeir) GetCall() []byte {
@@ -17512,7 +17667,7 @@ type RewindCall struct {
 
 func (x *RewindCall) Reset() {
 	*x = RewindCall{}
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17524,7 +17679,7 @@ func (x *RewindCall) String() string {
 func (*RewindCall) ProtoMessage() {}
 
 func (x *RewindCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[167]
+	mi := &file_messages_commands_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17537,7 +17692,7 @@ func (x *RewindCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindCall.ProtoReflect.Descriptor instead.
 func (*RewindCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{167}
+	return file_messages_commands_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *RewindCall) GetCall() []byte {
@@ -17609,7 +17764,7 @@ type RewindPlan struct {
 
 func (x *RewindPlan) Reset() {
 	*x = RewindPlan{}
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17621,7 +17776,7 @@ func (x *RewindPlan) String() string {
 func (*RewindPlan) ProtoMessage() {}
 
 func (x *RewindPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[168]
+	mi := &file_messages_commands_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17634,7 +17789,7 @@ func (x *RewindPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewindPlan.ProtoReflect.Descriptor instead.
 func (*RewindPlan) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{168}
+	return file_messages_commands_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *RewindPlan) GetSkipped() bool {
@@ -17695,7 +17850,7 @@ type RepairCall struct {
 
 func (x *RepairCall) Reset() {
 	*x = RepairCall{}
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17707,7 +17862,7 @@ func (x *RepairCall) String() string {
 func (*RepairCall) ProtoMessage() {}
 
 func (x *RepairCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[169]
+	mi := &file_messages_commands_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17720,7 +17875,7 @@ func (x *RepairCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairCall.ProtoReflect.Descriptor instead.
 func (*RepairCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{169}
+	return file_messages_commands_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *RepairCall) GetCall() []byte {
@@ -17825,7 +17980,7 @@ type ChildCommit struct {
 
 func (x *ChildCommit) Reset() {
 	*x = ChildCommit{}
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17837,7 +17992,7 @@ func (x *ChildCommit) String() string {
 func (*ChildCommit) ProtoMessage() {}
 
 func (x *ChildCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[170]
+	mi := &file_messages_commands_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17850,7 +18005,7 @@ func (x *ChildCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildCommit.ProtoReflect.Descriptor instead.
 func (*ChildCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{170}
+	return file_messages_commands_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ChildCommit) GetCall() []byte {
@@ -17891,7 +18046,7 @@ type RepairedCall struct {
 
 func (x *RepairedCall) Reset() {
 	*x = RepairedCall{}
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17903,7 +18058,7 @@ func (x *RepairedCall) String() string {
 func (*RepairedCall) ProtoMessage() {}
 
 func (x *RepairedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[171]
+	mi := &file_messages_commands_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17916,7 +18071,7 @@ func (x *RepairedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepairedCall.ProtoReflect.Descriptor instead.
 func (*RepairedCall) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{171}
+	return file_messages_commands_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *RepairedCall) GetId() string {
@@ -17988,7 +18143,7 @@ type RetryNow struct {
 
 func (x *RetryNow) Reset() {
 	*x = RetryNow{}
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18000,7 +18155,7 @@ func (x *RetryNow) String() string {
 func (*RetryNow) ProtoMessage() {}
 
 func (x *RetryNow) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[172]
+	mi := &file_messages_commands_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18013,7 +18168,7 @@ func (x *RetryNow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryNow.ProtoReflect.Descriptor instead.
 func (*RetryNow) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{172}
+	return file_messages_commands_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *RetryNow) GetCall() []byte {
@@ -18050,7 +18205,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18062,7 +18217,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[173]
+	mi := &file_messages_commands_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18075,7 +18230,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{173}
+	return file_messages_commands_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Resolution) GetCall() []byte {
@@ -18118,7 +18273,7 @@ type EraseCalls struct {
 
 func (x *EraseCalls) Reset() {
 	*x = EraseCalls{}
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18130,7 +18285,7 @@ func (x *EraseCalls) String() string {
 func (*EraseCalls) ProtoMessage() {}
 
 func (x *EraseCalls) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[174]
+	mi := &file_messages_commands_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18143,7 +18298,7 @@ func (x *EraseCalls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseCalls.ProtoReflect.Descriptor instead.
 func (*EraseCalls) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{174}
+	return file_messages_commands_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *EraseCalls) GetIds() [][]byte {
@@ -18165,7 +18320,7 @@ type EraseActor struct {
 
 func (x *EraseActor) Reset() {
 	*x = EraseActor{}
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18177,7 +18332,7 @@ func (x *EraseActor) String() string {
 func (*EraseActor) ProtoMessage() {}
 
 func (x *EraseActor) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[175]
+	mi := &file_messages_commands_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18190,7 +18345,7 @@ func (x *EraseActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseActor.ProtoReflect.Descriptor instead.
 func (*EraseActor) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{175}
+	return file_messages_commands_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *EraseActor) GetProcessor() string {
@@ -18225,7 +18380,7 @@ type EraseRemains struct {
 
 func (x *EraseRemains) Reset() {
 	*x = EraseRemains{}
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18237,7 +18392,7 @@ func (x *EraseRemains) String() string {
 func (*EraseRemains) ProtoMessage() {}
 
 func (x *EraseRemains) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[176]
+	mi := &file_messages_commands_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18250,7 +18405,7 @@ func (x *EraseRemains) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRemains.ProtoReflect.Descriptor instead.
 func (*EraseRemains) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{176}
+	return file_messages_commands_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *EraseRemains) GetBlocks() []uint64 {
@@ -18283,7 +18438,7 @@ type BeginErasure struct {
 
 func (x *BeginErasure) Reset() {
 	*x = BeginErasure{}
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18295,7 +18450,7 @@ func (x *BeginErasure) String() string {
 func (*BeginErasure) ProtoMessage() {}
 
 func (x *BeginErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[177]
+	mi := &file_messages_commands_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18308,7 +18463,7 @@ func (x *BeginErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginErasure.ProtoReflect.Descriptor instead.
 func (*BeginErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{177}
+	return file_messages_commands_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *BeginErasure) GetRequest() []byte {
@@ -18372,7 +18527,7 @@ type BlankedAudit struct {
 
 func (x *BlankedAudit) Reset() {
 	*x = BlankedAudit{}
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18384,7 +18539,7 @@ func (x *BlankedAudit) String() string {
 func (*BlankedAudit) ProtoMessage() {}
 
 func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[178]
+	mi := &file_messages_commands_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18397,7 +18552,7 @@ func (x *BlankedAudit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlankedAudit.ProtoReflect.Descriptor instead.
 func (*BlankedAudit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{178}
+	return file_messages_commands_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *BlankedAudit) GetIndex() uint64 {
@@ -18431,7 +18586,7 @@ type FinishErasure struct {
 
 func (x *FinishErasure) Reset() {
 	*x = FinishErasure{}
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18443,7 +18598,7 @@ func (x *FinishErasure) String() string {
 func (*FinishErasure) ProtoMessage() {}
 
 func (x *FinishErasure) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[179]
+	mi := &file_messages_commands_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18456,7 +18611,7 @@ func (x *FinishErasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishErasure.ProtoReflect.Descriptor instead.
 func (*FinishErasure) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{179}
+	return file_messages_commands_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *FinishErasure) GetId() uint64 {
@@ -18477,7 +18632,7 @@ type RequestPurge struct {
 
 func (x *RequestPurge) Reset() {
 	*x = RequestPurge{}
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18489,7 +18644,7 @@ func (x *RequestPurge) String() string {
 func (*RequestPurge) ProtoMessage() {}
 
 func (x *RequestPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[180]
+	mi := &file_messages_commands_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18502,7 +18657,7 @@ func (x *RequestPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPurge.ProtoReflect.Descriptor instead.
 func (*RequestPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{180}
+	return file_messages_commands_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *RequestPurge) GetErasures() []uint64 {
@@ -18531,7 +18686,7 @@ type RecordPurge struct {
 
 func (x *RecordPurge) Reset() {
 	*x = RecordPurge{}
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18543,7 +18698,7 @@ func (x *RecordPurge) String() string {
 func (*RecordPurge) ProtoMessage() {}
 
 func (x *RecordPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[181]
+	mi := &file_messages_commands_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18556,7 +18711,7 @@ func (x *RecordPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordPurge.ProtoReflect.Descriptor instead.
 func (*RecordPurge) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{181}
+	return file_messages_commands_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *RecordPurge) GetNode() string {
@@ -18591,7 +18746,7 @@ type RecordErasureBackup struct {
 
 func (x *RecordErasureBackup) Reset() {
 	*x = RecordErasureBackup{}
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18603,7 +18758,7 @@ func (x *RecordErasureBackup) String() string {
 func (*RecordErasureBackup) ProtoMessage() {}
 
 func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[182]
+	mi := &file_messages_commands_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18616,7 +18771,7 @@ func (x *RecordErasureBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordErasureBackup.ProtoReflect.Descriptor instead.
 func (*RecordErasureBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{182}
+	return file_messages_commands_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *RecordErasureBackup) GetThrough() uint64 {
@@ -18646,7 +18801,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18658,7 +18813,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[183]
+	mi := &file_messages_commands_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18671,7 +18826,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{183}
+	return file_messages_commands_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Found) GetNetworkId() string {
@@ -18725,6 +18880,7 @@ type NodeInfo struct {
 	Trouble       string                 `protobuf:"bytes,18,opt,name=trouble,proto3" json:"trouble,omitempty"`                                // why it does not play its full part; empty: it does
 	DiskShort     bool                   `protobuf:"varint,19,opt,name=disk_short,json=diskShort,proto3" json:"disk_short,omitempty"`          // less than its reserve is free on its disk
 	DiskFull      bool                   `protobuf:"varint,270,opt,name=disk_full,json=diskFull,proto3" json:"disk_full,omitempty"`            // it has used half of its reserve, and has not recovered; implies disk_short
+	DiskLow       bool                   `protobuf:"varint,1260,opt,name=disk_low,json=diskLow,proto3" json:"disk_low,omitempty"`              // less than twice its reserve is free, so moves to its partitions wait
 	DiskStalled   bool                   `protobuf:"varint,271,opt,name=disk_stalled,json=diskStalled,proto3" json:"disk_stalled,omitempty"`   // its writes hang, or are too slow for Raft
 	FeatureLevel  uint32                 `protobuf:"varint,20,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"` // the highest that it supports
 	AnyName       bool                   `protobuf:"varint,21,opt,name=any_name,json=anyName,proto3" json:"any_name,omitempty"`                // nobody chose its name: it keeps the one that the network knows, or gets a free one
@@ -18742,7 +18898,7 @@ type NodeInfo struct {
 
 func (x *NodeInfo) Reset() {
 	*x = NodeInfo{}
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -18754,7 +18910,7 @@ func (x *NodeInfo) String() string {
 func (*NodeInfo) ProtoMessage() {}
 
 func (x *NodeInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[184]
+	mi := &file_messages_commands_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -18767,7 +18923,7 @@ func (x *NodeInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeInfo.ProtoReflect.Descriptor instead.
 func (*NodeInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{184}
+	return file_messages_commands_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *NodeInfo) GetId() string {
@@ -18910,6 +19066,13 @@ func (x *NodeInfo) GetDiskFull() bool {
 	return false
 }
 
+func (x *NodeInfo) GetDiskLow() bool {
+	if x != nil {
+		return x.DiskLow
+	}
+	return false
+}
+
 func (x *NodeInfo) GetDiskStalled() bool {
 	if x != nil {
 		return x.DiskStalled
@@ -18998,7 +19161,7 @@ type NodeUp struct {
 
 func (x *NodeUp) Reset() {
 	*x = NodeUp{}
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19010,7 +19173,7 @@ func (x *NodeUp) String() string {
 func (*NodeUp) ProtoMessage() {}
 
 func (x *NodeUp) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[185]
+	mi := &file_messages_commands_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19023,7 +19186,7 @@ func (x *NodeUp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeUp.ProtoReflect.Descriptor instead.
 func (*NodeUp) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{185}
+	return file_messages_commands_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *NodeUp) GetNode() *NodeInfo {
@@ -19052,7 +19215,7 @@ type NodeDown struct {
 
 func (x *NodeDown) Reset() {
 	*x = NodeDown{}
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19064,7 +19227,7 @@ func (x *NodeDown) String() string {
 func (*NodeDown) ProtoMessage() {}
 
 func (x *NodeDown) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[186]
+	mi := &file_messages_commands_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19077,7 +19240,7 @@ func (x *NodeDown) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeDown.ProtoReflect.Descriptor instead.
 func (*NodeDown) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{186}
+	return file_messages_commands_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *NodeDown) GetNode() string {
@@ -19113,7 +19276,7 @@ type NodeLinks struct {
 
 func (x *NodeLinks) Reset() {
 	*x = NodeLinks{}
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19125,7 +19288,7 @@ func (x *NodeLinks) String() string {
 func (*NodeLinks) ProtoMessage() {}
 
 func (x *NodeLinks) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[187]
+	mi := &file_messages_commands_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19138,7 +19301,7 @@ func (x *NodeLinks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeLinks.ProtoReflect.Descriptor instead.
 func (*NodeLinks) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{187}
+	return file_messages_commands_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *NodeLinks) GetNode() string {
@@ -19177,7 +19340,7 @@ type BeginRepair struct {
 
 func (x *BeginRepair) Reset() {
 	*x = BeginRepair{}
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19189,7 +19352,7 @@ func (x *BeginRepair) String() string {
 func (*BeginRepair) ProtoMessage() {}
 
 func (x *BeginRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[188]
+	mi := &file_messages_commands_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19202,7 +19365,7 @@ func (x *BeginRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginRepair.ProtoReflect.Descriptor instead.
 func (*BeginRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{188}
+	return file_messages_commands_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *BeginRepair) GetNode() string {
@@ -19250,7 +19413,7 @@ type EndRepair struct {
 
 func (x *EndRepair) Reset() {
 	*x = EndRepair{}
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19262,7 +19425,7 @@ func (x *EndRepair) String() string {
 func (*EndRepair) ProtoMessage() {}
 
 func (x *EndRepair) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[189]
+	mi := &file_messages_commands_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19275,7 +19438,7 @@ func (x *EndRepair) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRepair.ProtoReflect.Descriptor instead.
 func (*EndRepair) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{189}
+	return file_messages_commands_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *EndRepair) GetNode() string {
@@ -19296,7 +19459,7 @@ type SetForming struct {
 
 func (x *SetForming) Reset() {
 	*x = SetForming{}
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19308,7 +19471,7 @@ func (x *SetForming) String() string {
 func (*SetForming) ProtoMessage() {}
 
 func (x *SetForming) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[190]
+	mi := &file_messages_commands_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19321,7 +19484,7 @@ func (x *SetForming) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetForming.ProtoReflect.Descriptor instead.
 func (*SetForming) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{190}
+	return file_messages_commands_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *SetForming) GetForming() bool {
@@ -19341,7 +19504,7 @@ type NodeRemove struct {
 
 func (x *NodeRemove) Reset() {
 	*x = NodeRemove{}
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19353,7 +19516,7 @@ func (x *NodeRemove) String() string {
 func (*NodeRemove) ProtoMessage() {}
 
 func (x *NodeRemove) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[191]
+	mi := &file_messages_commands_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19366,7 +19529,7 @@ func (x *NodeRemove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRemove.ProtoReflect.Descriptor instead.
 func (*NodeRemove) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{191}
+	return file_messages_commands_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *NodeRemove) GetNode() string {
@@ -19385,7 +19548,7 @@ type Rebalance struct {
 
 func (x *Rebalance) Reset() {
 	*x = Rebalance{}
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19397,7 +19560,7 @@ func (x *Rebalance) String() string {
 func (*Rebalance) ProtoMessage() {}
 
 func (x *Rebalance) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[192]
+	mi := &file_messages_commands_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19410,7 +19573,7 @@ func (x *Rebalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rebalance.ProtoReflect.Descriptor instead.
 func (*Rebalance) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{192}
+	return file_messages_commands_proto_rawDescGZIP(), []int{194}
 }
 
 // Create adds an object. functions come with a processor: what its module holds.
@@ -19426,7 +19589,7 @@ type Create struct {
 
 func (x *Create) Reset() {
 	*x = Create{}
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19438,7 +19601,7 @@ func (x *Create) String() string {
 func (*Create) ProtoMessage() {}
 
 func (x *Create) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[193]
+	mi := &file_messages_commands_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19451,7 +19614,7 @@ func (x *Create) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Create.ProtoReflect.Descriptor instead.
 func (*Create) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{193}
+	return file_messages_commands_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Create) GetObject() *Object {
@@ -19497,7 +19660,7 @@ type By struct {
 
 func (x *By) Reset() {
 	*x = By{}
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19509,7 +19672,7 @@ func (x *By) String() string {
 func (*By) ProtoMessage() {}
 
 func (x *By) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[194]
+	mi := &file_messages_commands_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19522,7 +19685,7 @@ func (x *By) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use By.ProtoReflect.Descriptor instead.
 func (*By) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{194}
+	return file_messages_commands_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *By) GetUser() string {
@@ -19608,7 +19771,7 @@ type Function struct {
 
 func (x *Function) Reset() {
 	*x = Function{}
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19620,7 +19783,7 @@ func (x *Function) String() string {
 func (*Function) ProtoMessage() {}
 
 func (x *Function) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[195]
+	mi := &file_messages_commands_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19633,7 +19796,7 @@ func (x *Function) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Function.ProtoReflect.Descriptor instead.
 func (*Function) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{195}
+	return file_messages_commands_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Function) GetName() string {
@@ -19769,7 +19932,7 @@ type Parameter struct {
 
 func (x *Parameter) Reset() {
 	*x = Parameter{}
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19781,7 +19944,7 @@ func (x *Parameter) String() string {
 func (*Parameter) ProtoMessage() {}
 
 func (x *Parameter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[196]
+	mi := &file_messages_commands_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19794,7 +19957,7 @@ func (x *Parameter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Parameter.ProtoReflect.Descriptor instead.
 func (*Parameter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{196}
+	return file_messages_commands_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Parameter) GetName() string {
@@ -19858,7 +20021,7 @@ type Update struct {
 
 func (x *Update) Reset() {
 	*x = Update{}
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -19870,7 +20033,7 @@ func (x *Update) String() string {
 func (*Update) ProtoMessage() {}
 
 func (x *Update) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[197]
+	mi := &file_messages_commands_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -19883,7 +20046,7 @@ func (x *Update) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Update.ProtoReflect.Descriptor instead.
 func (*Update) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{197}
+	return file_messages_commands_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Update) GetKind() Kind {
@@ -20012,7 +20175,7 @@ type Delete struct {
 
 func (x *Delete) Reset() {
 	*x = Delete{}
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20024,7 +20187,7 @@ func (x *Delete) String() string {
 func (*Delete) ProtoMessage() {}
 
 func (x *Delete) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[198]
+	mi := &file_messages_commands_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20037,7 +20200,7 @@ func (x *Delete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delete.ProtoReflect.Descriptor instead.
 func (*Delete) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{198}
+	return file_messages_commands_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Delete) GetKind() Kind {
@@ -20088,7 +20251,7 @@ type StoreCommit struct {
 
 func (x *StoreCommit) Reset() {
 	*x = StoreCommit{}
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20100,7 +20263,7 @@ func (x *StoreCommit) String() string {
 func (*StoreCommit) ProtoMessage() {}
 
 func (x *StoreCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[199]
+	mi := &file_messages_commands_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20113,7 +20276,7 @@ func (x *StoreCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreCommit.ProtoReflect.Descriptor instead.
 func (*StoreCommit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{199}
+	return file_messages_commands_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *StoreCommit) GetRepository() string {
@@ -20148,7 +20311,7 @@ type DropRepository struct {
 
 func (x *DropRepository) Reset() {
 	*x = DropRepository{}
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20160,7 +20323,7 @@ func (x *DropRepository) String() string {
 func (*DropRepository) ProtoMessage() {}
 
 func (x *DropRepository) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[200]
+	mi := &file_messages_commands_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20173,7 +20336,7 @@ func (x *DropRepository) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropRepository.ProtoReflect.Descriptor instead.
 func (*DropRepository) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{200}
+	return file_messages_commands_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *DropRepository) GetRepository() string {
@@ -20207,7 +20370,7 @@ type RecordLogin struct {
 
 func (x *RecordLogin) Reset() {
 	*x = RecordLogin{}
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20219,7 +20382,7 @@ func (x *RecordLogin) String() string {
 func (*RecordLogin) ProtoMessage() {}
 
 func (x *RecordLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[201]
+	mi := &file_messages_commands_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20232,7 +20395,7 @@ func (x *RecordLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordLogin.ProtoReflect.Descriptor instead.
 func (*RecordLogin) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{201}
+	return file_messages_commands_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *RecordLogin) GetIssuer() string {
@@ -20301,7 +20464,7 @@ type RecordEdit struct {
 
 func (x *RecordEdit) Reset() {
 	*x = RecordEdit{}
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20313,7 +20476,7 @@ func (x *RecordEdit) String() string {
 func (*RecordEdit) ProtoMessage() {}
 
 func (x *RecordEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[202]
+	mi := &file_messages_commands_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20326,7 +20489,7 @@ func (x *RecordEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordEdit.ProtoReflect.Descriptor instead.
 func (*RecordEdit) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{202}
+	return file_messages_commands_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *RecordEdit) GetKind() Kind {
@@ -20395,7 +20558,7 @@ type ReviewManifest struct {
 
 func (x *ReviewManifest) Reset() {
 	*x = ReviewManifest{}
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20407,7 +20570,7 @@ func (x *ReviewManifest) String() string {
 func (*ReviewManifest) ProtoMessage() {}
 
 func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[203]
+	mi := &file_messages_commands_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20420,7 +20583,7 @@ func (x *ReviewManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReviewManifest.ProtoReflect.Descriptor instead.
 func (*ReviewManifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{203}
+	return file_messages_commands_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ReviewManifest) GetProcessor() string {
@@ -20480,7 +20643,7 @@ type ValuePeriod struct {
 
 func (x *ValuePeriod) Reset() {
 	*x = ValuePeriod{}
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20492,7 +20655,7 @@ func (x *ValuePeriod) String() string {
 func (*ValuePeriod) ProtoMessage() {}
 
 func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[204]
+	mi := &file_messages_commands_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20505,7 +20668,7 @@ func (x *ValuePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValuePeriod.ProtoReflect.Descriptor instead.
 func (*ValuePeriod) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{204}
+	return file_messages_commands_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ValuePeriod) GetSubject() string {
@@ -20556,7 +20719,7 @@ type ValueChange struct {
 
 func (x *ValueChange) Reset() {
 	*x = ValueChange{}
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20568,7 +20731,7 @@ func (x *ValueChange) String() string {
 func (*ValueChange) ProtoMessage() {}
 
 func (x *ValueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[205]
+	mi := &file_messages_commands_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20581,7 +20744,7 @@ func (x *ValueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ValueChange.ProtoReflect.Descriptor instead.
 func (*ValueChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{205}
+	return file_messages_commands_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *ValueChange) GetMessage() string {
@@ -20623,7 +20786,7 @@ type StagedSettings struct {
 
 func (x *StagedSettings) Reset() {
 	*x = StagedSettings{}
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20635,7 +20798,7 @@ func (x *StagedSettings) String() string {
 func (*StagedSettings) ProtoMessage() {}
 
 func (x *StagedSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[206]
+	mi := &file_messages_commands_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20648,7 +20811,7 @@ func (x *StagedSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedSettings.ProtoReflect.Descriptor instead.
 func (*StagedSettings) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{206}
+	return file_messages_commands_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *StagedSettings) GetBefore() []*Socket {
@@ -20678,7 +20841,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20690,7 +20853,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[207]
+	mi := &file_messages_commands_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20703,7 +20866,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{207}
+	return file_messages_commands_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Rollback) GetProcessor() string {
@@ -20749,7 +20912,7 @@ type ExpectSocket struct {
 
 func (x *ExpectSocket) Reset() {
 	*x = ExpectSocket{}
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20761,7 +20924,7 @@ func (x *ExpectSocket) String() string {
 func (*ExpectSocket) ProtoMessage() {}
 
 func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[208]
+	mi := &file_messages_commands_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20774,7 +20937,7 @@ func (x *ExpectSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpectSocket.ProtoReflect.Descriptor instead.
 func (*ExpectSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{208}
+	return file_messages_commands_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ExpectSocket) GetProcessor() string {
@@ -20829,7 +20992,7 @@ type AbandonSockets struct {
 
 func (x *AbandonSockets) Reset() {
 	*x = AbandonSockets{}
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20841,7 +21004,7 @@ func (x *AbandonSockets) String() string {
 func (*AbandonSockets) ProtoMessage() {}
 
 func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[209]
+	mi := &file_messages_commands_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20854,7 +21017,7 @@ func (x *AbandonSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AbandonSockets.ProtoReflect.Descriptor instead.
 func (*AbandonSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{209}
+	return file_messages_commands_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *AbandonSockets) GetProcessor() string {
@@ -20876,7 +21039,7 @@ type DecideCanary struct {
 
 func (x *DecideCanary) Reset() {
 	*x = DecideCanary{}
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20888,7 +21051,7 @@ func (x *DecideCanary) String() string {
 func (*DecideCanary) ProtoMessage() {}
 
 func (x *DecideCanary) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[210]
+	mi := &file_messages_commands_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20901,7 +21064,7 @@ func (x *DecideCanary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCanary.ProtoReflect.Descriptor instead.
 func (*DecideCanary) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{210}
+	return file_messages_commands_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *DecideCanary) GetProcessor() string {
@@ -20935,7 +21098,7 @@ type SetTargets struct {
 
 func (x *SetTargets) Reset() {
 	*x = SetTargets{}
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20947,7 +21110,7 @@ func (x *SetTargets) String() string {
 func (*SetTargets) ProtoMessage() {}
 
 func (x *SetTargets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[211]
+	mi := &file_messages_commands_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -20960,7 +21123,7 @@ func (x *SetTargets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTargets.ProtoReflect.Descriptor instead.
 func (*SetTargets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{211}
+	return file_messages_commands_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *SetTargets) GetTargets() []*SlotTarget {
@@ -20981,7 +21144,7 @@ type SlotTarget struct {
 
 func (x *SlotTarget) Reset() {
 	*x = SlotTarget{}
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -20993,7 +21156,7 @@ func (x *SlotTarget) String() string {
 func (*SlotTarget) ProtoMessage() {}
 
 func (x *SlotTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[212]
+	mi := &file_messages_commands_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21006,7 +21169,7 @@ func (x *SlotTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlotTarget.ProtoReflect.Descriptor instead.
 func (*SlotTarget) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{212}
+	return file_messages_commands_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *SlotTarget) GetProcessor() string {
@@ -21043,7 +21206,7 @@ type ApplyChanges struct {
 
 func (x *ApplyChanges) Reset() {
 	*x = ApplyChanges{}
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21055,7 +21218,7 @@ func (x *ApplyChanges) String() string {
 func (*ApplyChanges) ProtoMessage() {}
 
 func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[213]
+	mi := &file_messages_commands_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21068,7 +21231,7 @@ func (x *ApplyChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyChanges.ProtoReflect.Descriptor instead.
 func (*ApplyChanges) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{213}
+	return file_messages_commands_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ApplyChanges) GetChanges() []*ModelChange {
@@ -21103,7 +21266,7 @@ type PlaceSockets struct {
 
 func (x *PlaceSockets) Reset() {
 	*x = PlaceSockets{}
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21115,7 +21278,7 @@ func (x *PlaceSockets) String() string {
 func (*PlaceSockets) ProtoMessage() {}
 
 func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[214]
+	mi := &file_messages_commands_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21128,7 +21291,7 @@ func (x *PlaceSockets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceSockets.ProtoReflect.Descriptor instead.
 func (*PlaceSockets) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{214}
+	return file_messages_commands_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *PlaceSockets) GetView() string {
@@ -21157,7 +21320,7 @@ type SocketPlace struct {
 
 func (x *SocketPlace) Reset() {
 	*x = SocketPlace{}
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21169,7 +21332,7 @@ func (x *SocketPlace) String() string {
 func (*SocketPlace) ProtoMessage() {}
 
 func (x *SocketPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[215]
+	mi := &file_messages_commands_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21182,7 +21345,7 @@ func (x *SocketPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SocketPlace.ProtoReflect.Descriptor instead.
 func (*SocketPlace) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{215}
+	return file_messages_commands_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *SocketPlace) GetSocket() string {
@@ -21210,7 +21373,7 @@ type Point struct {
 
 func (x *Point) Reset() {
 	*x = Point{}
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21222,7 +21385,7 @@ func (x *Point) String() string {
 func (*Point) ProtoMessage() {}
 
 func (x *Point) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[216]
+	mi := &file_messages_commands_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21235,7 +21398,7 @@ func (x *Point) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Point.ProtoReflect.Descriptor instead.
 func (*Point) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{216}
+	return file_messages_commands_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Point) GetX() int32 {
@@ -21267,7 +21430,7 @@ type ModelChange struct {
 
 func (x *ModelChange) Reset() {
 	*x = ModelChange{}
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21279,7 +21442,7 @@ func (x *ModelChange) String() string {
 func (*ModelChange) ProtoMessage() {}
 
 func (x *ModelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[217]
+	mi := &file_messages_commands_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21292,7 +21455,7 @@ func (x *ModelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelChange.ProtoReflect.Descriptor instead.
 func (*ModelChange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{217}
+	return file_messages_commands_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ModelChange) GetChange() isModelChange_Change {
@@ -21373,7 +21536,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21385,7 +21548,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[218]
+	mi := &file_messages_commands_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21398,7 +21561,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{218}
+	return file_messages_commands_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Report) GetNode() string {
@@ -21464,7 +21627,7 @@ type DeploymentReport struct {
 
 func (x *DeploymentReport) Reset() {
 	*x = DeploymentReport{}
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21476,7 +21639,7 @@ func (x *DeploymentReport) String() string {
 func (*DeploymentReport) ProtoMessage() {}
 
 func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[219]
+	mi := &file_messages_commands_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21489,7 +21652,7 @@ func (x *DeploymentReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentReport.ProtoReflect.Descriptor instead.
 func (*DeploymentReport) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{219}
+	return file_messages_commands_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *DeploymentReport) GetProcessor() string {
@@ -21597,7 +21760,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21609,7 +21772,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[220]
+	mi := &file_messages_commands_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21622,7 +21785,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{220}
+	return file_messages_commands_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -21671,7 +21834,7 @@ type RaiseFeatureLevel struct {
 
 func (x *RaiseFeatureLevel) Reset() {
 	*x = RaiseFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21683,7 +21846,7 @@ func (x *RaiseFeatureLevel) String() string {
 func (*RaiseFeatureLevel) ProtoMessage() {}
 
 func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[221]
+	mi := &file_messages_commands_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21696,7 +21859,7 @@ func (x *RaiseFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFeatureLevel.ProtoReflect.Descriptor instead.
 func (*RaiseFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{221}
+	return file_messages_commands_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *RaiseFeatureLevel) GetLevel() uint32 {
@@ -21717,7 +21880,7 @@ type ForceFeatureLevel struct {
 
 func (x *ForceFeatureLevel) Reset() {
 	*x = ForceFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21729,7 +21892,7 @@ func (x *ForceFeatureLevel) String() string {
 func (*ForceFeatureLevel) ProtoMessage() {}
 
 func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[222]
+	mi := &file_messages_commands_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21742,7 +21905,7 @@ func (x *ForceFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForceFeatureLevel.ProtoReflect.Descriptor instead.
 func (*ForceFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{222}
+	return file_messages_commands_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ForceFeatureLevel) GetLevel() uint32 {
@@ -21763,7 +21926,7 @@ type RecordBackup struct {
 
 func (x *RecordBackup) Reset() {
 	*x = RecordBackup{}
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21775,7 +21938,7 @@ func (x *RecordBackup) String() string {
 func (*RecordBackup) ProtoMessage() {}
 
 func (x *RecordBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[223]
+	mi := &file_messages_commands_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21788,7 +21951,7 @@ func (x *RecordBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordBackup.ProtoReflect.Descriptor instead.
 func (*RecordBackup) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{223}
+	return file_messages_commands_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *RecordBackup) GetStatus() *BackupStatus {
@@ -21808,7 +21971,7 @@ type SetFeatureLevel struct {
 
 func (x *SetFeatureLevel) Reset() {
 	*x = SetFeatureLevel{}
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21820,7 +21983,7 @@ func (x *SetFeatureLevel) String() string {
 func (*SetFeatureLevel) ProtoMessage() {}
 
 func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[224]
+	mi := &file_messages_commands_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21833,7 +21996,7 @@ func (x *SetFeatureLevel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetFeatureLevel.ProtoReflect.Descriptor instead.
 func (*SetFeatureLevel) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{224}
+	return file_messages_commands_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *SetFeatureLevel) GetLevel() uint32 {
@@ -21857,7 +22020,7 @@ type Replica struct {
 
 func (x *Replica) Reset() {
 	*x = Replica{}
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21869,7 +22032,7 @@ func (x *Replica) String() string {
 func (*Replica) ProtoMessage() {}
 
 func (x *Replica) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[225]
+	mi := &file_messages_commands_proto_msgTypes[227]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21882,7 +22045,7 @@ func (x *Replica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replica.ProtoReflect.Descriptor instead.
 func (*Replica) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{225}
+	return file_messages_commands_proto_rawDescGZIP(), []int{227}
 }
 
 func (x *Replica) GetNode() string {
@@ -21933,7 +22096,7 @@ type GroupPlacement struct {
 
 func (x *GroupPlacement) Reset() {
 	*x = GroupPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -21945,7 +22108,7 @@ func (x *GroupPlacement) String() string {
 func (*GroupPlacement) ProtoMessage() {}
 
 func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[226]
+	mi := &file_messages_commands_proto_msgTypes[228]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -21958,7 +22121,7 @@ func (x *GroupPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPlacement.ProtoReflect.Descriptor instead.
 func (*GroupPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{226}
+	return file_messages_commands_proto_rawDescGZIP(), []int{228}
 }
 
 func (x *GroupPlacement) GetGroup() uint32 {
@@ -22025,7 +22188,7 @@ type ErrorInfo struct {
 
 func (x *ErrorInfo) Reset() {
 	*x = ErrorInfo{}
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22037,7 +22200,7 @@ func (x *ErrorInfo) String() string {
 func (*ErrorInfo) ProtoMessage() {}
 
 func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[227]
+	mi := &file_messages_commands_proto_msgTypes[229]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22050,7 +22213,7 @@ func (x *ErrorInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorInfo.ProtoReflect.Descriptor instead.
 func (*ErrorInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{227}
+	return file_messages_commands_proto_rawDescGZIP(), []int{229}
 }
 
 func (x *ErrorInfo) GetKind() ErrorKind {
@@ -22162,7 +22325,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22174,7 +22337,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[228]
+	mi := &file_messages_commands_proto_msgTypes[230]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22187,7 +22350,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{228}
+	return file_messages_commands_proto_rawDescGZIP(), []int{230}
 }
 
 func (x *Location) GetPath() string {
@@ -22242,7 +22405,7 @@ type Reply struct {
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22254,7 +22417,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[229]
+	mi := &file_messages_commands_proto_msgTypes[231]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22267,7 +22430,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{229}
+	return file_messages_commands_proto_rawDescGZIP(), []int{231}
 }
 
 func (x *Reply) GetError() *ErrorInfo {
@@ -22463,7 +22626,7 @@ type Replies struct {
 
 func (x *Replies) Reset() {
 	*x = Replies{}
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22475,7 +22638,7 @@ func (x *Replies) String() string {
 func (*Replies) ProtoMessage() {}
 
 func (x *Replies) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[230]
+	mi := &file_messages_commands_proto_msgTypes[232]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22488,7 +22651,7 @@ func (x *Replies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replies.ProtoReflect.Descriptor instead.
 func (*Replies) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{230}
+	return file_messages_commands_proto_rawDescGZIP(), []int{232}
 }
 
 func (x *Replies) GetReplies() []*Reply {
@@ -22508,7 +22671,7 @@ type ChunkPut struct {
 
 func (x *ChunkPut) Reset() {
 	*x = ChunkPut{}
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22520,7 +22683,7 @@ func (x *ChunkPut) String() string {
 func (*ChunkPut) ProtoMessage() {}
 
 func (x *ChunkPut) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[231]
+	mi := &file_messages_commands_proto_msgTypes[233]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22533,7 +22696,7 @@ func (x *ChunkPut) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChunkPut.ProtoReflect.Descriptor instead.
 func (*ChunkPut) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{231}
+	return file_messages_commands_proto_rawDescGZIP(), []int{233}
 }
 
 func (x *ChunkPut) GetWhole() bool {
@@ -22559,7 +22722,7 @@ type Enqueued struct {
 
 func (x *Enqueued) Reset() {
 	*x = Enqueued{}
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22571,7 +22734,7 @@ func (x *Enqueued) String() string {
 func (*Enqueued) ProtoMessage() {}
 
 func (x *Enqueued) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[232]
+	mi := &file_messages_commands_proto_msgTypes[234]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22584,7 +22747,7 @@ func (x *Enqueued) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enqueued.ProtoReflect.Descriptor instead.
 func (*Enqueued) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{232}
+	return file_messages_commands_proto_rawDescGZIP(), []int{234}
 }
 
 func (x *Enqueued) GetId() []byte {
@@ -22655,7 +22818,7 @@ type Changed struct {
 
 func (x *Changed) Reset() {
 	*x = Changed{}
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22667,7 +22830,7 @@ func (x *Changed) String() string {
 func (*Changed) ProtoMessage() {}
 
 func (x *Changed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[233]
+	mi := &file_messages_commands_proto_msgTypes[235]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22680,7 +22843,7 @@ func (x *Changed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Changed.ProtoReflect.Descriptor instead.
 func (*Changed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{233}
+	return file_messages_commands_proto_rawDescGZIP(), []int{235}
 }
 
 func (x *Changed) GetObject() *Object {
@@ -22722,7 +22885,7 @@ type Deliveries struct {
 
 func (x *Deliveries) Reset() {
 	*x = Deliveries{}
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22734,7 +22897,7 @@ func (x *Deliveries) String() string {
 func (*Deliveries) ProtoMessage() {}
 
 func (x *Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[234]
+	mi := &file_messages_commands_proto_msgTypes[236]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22747,7 +22910,7 @@ func (x *Deliveries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Deliveries.ProtoReflect.Descriptor instead.
 func (*Deliveries) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{234}
+	return file_messages_commands_proto_rawDescGZIP(), []int{236}
 }
 
 func (x *Deliveries) GetTo() uint32 {
@@ -22776,7 +22939,7 @@ type Completed struct {
 
 func (x *Completed) Reset() {
 	*x = Completed{}
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22788,7 +22951,7 @@ func (x *Completed) String() string {
 func (*Completed) ProtoMessage() {}
 
 func (x *Completed) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[235]
+	mi := &file_messages_commands_proto_msgTypes[237]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22801,7 +22964,7 @@ func (x *Completed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Completed.ProtoReflect.Descriptor instead.
 func (*Completed) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{235}
+	return file_messages_commands_proto_rawDescGZIP(), []int{237}
 }
 
 func (x *Completed) GetStale() bool {
@@ -22845,7 +23008,7 @@ type CallReply struct {
 
 func (x *CallReply) Reset() {
 	*x = CallReply{}
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22857,7 +23020,7 @@ func (x *CallReply) String() string {
 func (*CallReply) ProtoMessage() {}
 
 func (x *CallReply) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[236]
+	mi := &file_messages_commands_proto_msgTypes[238]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22870,7 +23033,7 @@ func (x *CallReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReply.ProtoReflect.Descriptor instead.
 func (*CallReply) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{236}
+	return file_messages_commands_proto_rawDescGZIP(), []int{238}
 }
 
 func (x *CallReply) GetCall() *Call {
@@ -22925,7 +23088,7 @@ type DeadLetter struct {
 
 func (x *DeadLetter) Reset() {
 	*x = DeadLetter{}
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -22937,7 +23100,7 @@ func (x *DeadLetter) String() string {
 func (*DeadLetter) ProtoMessage() {}
 
 func (x *DeadLetter) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[237]
+	mi := &file_messages_commands_proto_msgTypes[239]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -22950,7 +23113,7 @@ func (x *DeadLetter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeadLetter.ProtoReflect.Descriptor instead.
 func (*DeadLetter) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{237}
+	return file_messages_commands_proto_rawDescGZIP(), []int{239}
 }
 
 func (x *DeadLetter) GetCall() *Call {
@@ -23054,7 +23217,7 @@ type Start struct {
 
 func (x *Start) Reset() {
 	*x = Start{}
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23066,7 +23229,7 @@ func (x *Start) String() string {
 func (*Start) ProtoMessage() {}
 
 func (x *Start) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[238]
+	mi := &file_messages_commands_proto_msgTypes[240]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23079,7 +23242,7 @@ func (x *Start) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Start.ProtoReflect.Descriptor instead.
 func (*Start) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{238}
+	return file_messages_commands_proto_rawDescGZIP(), []int{240}
 }
 
 func (x *Start) GetSession() string {
@@ -23398,7 +23561,7 @@ type Spacing struct {
 
 func (x *Spacing) Reset() {
 	*x = Spacing{}
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23410,7 +23573,7 @@ func (x *Spacing) String() string {
 func (*Spacing) ProtoMessage() {}
 
 func (x *Spacing) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[239]
+	mi := &file_messages_commands_proto_msgTypes[241]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23423,7 +23586,7 @@ func (x *Spacing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Spacing.ProtoReflect.Descriptor instead.
 func (*Spacing) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{239}
+	return file_messages_commands_proto_rawDescGZIP(), []int{241}
 }
 
 func (x *Spacing) GetId() uint64 {
@@ -23475,7 +23638,7 @@ type Abort struct {
 
 func (x *Abort) Reset() {
 	*x = Abort{}
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23487,7 +23650,7 @@ func (x *Abort) String() string {
 func (*Abort) ProtoMessage() {}
 
 func (x *Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[240]
+	mi := &file_messages_commands_proto_msgTypes[242]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23500,7 +23663,7 @@ func (x *Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Abort.ProtoReflect.Descriptor instead.
 func (*Abort) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{240}
+	return file_messages_commands_proto_rawDescGZIP(), []int{242}
 }
 
 func (x *Abort) GetSession() string {
@@ -23552,7 +23715,7 @@ type ImportActors struct {
 
 func (x *ImportActors) Reset() {
 	*x = ImportActors{}
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23564,7 +23727,7 @@ func (x *ImportActors) String() string {
 func (*ImportActors) ProtoMessage() {}
 
 func (x *ImportActors) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[241]
+	mi := &file_messages_commands_proto_msgTypes[243]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23577,7 +23740,7 @@ func (x *ImportActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportActors.ProtoReflect.Descriptor instead.
 func (*ImportActors) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{241}
+	return file_messages_commands_proto_rawDescGZIP(), []int{243}
 }
 
 func (x *ImportActors) GetProcessor() string {
@@ -23633,7 +23796,7 @@ type ActorData struct {
 
 func (x *ActorData) Reset() {
 	*x = ActorData{}
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23645,7 +23808,7 @@ func (x *ActorData) String() string {
 func (*ActorData) ProtoMessage() {}
 
 func (x *ActorData) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[242]
+	mi := &file_messages_commands_proto_msgTypes[244]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23658,7 +23821,7 @@ func (x *ActorData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorData.ProtoReflect.Descriptor instead.
 func (*ActorData) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{242}
+	return file_messages_commands_proto_rawDescGZIP(), []int{244}
 }
 
 func (x *ActorData) GetActorId() string {
@@ -23736,7 +23899,7 @@ type DueReminder struct {
 
 func (x *DueReminder) Reset() {
 	*x = DueReminder{}
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23748,7 +23911,7 @@ func (x *DueReminder) String() string {
 func (*DueReminder) ProtoMessage() {}
 
 func (x *DueReminder) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[243]
+	mi := &file_messages_commands_proto_msgTypes[245]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23761,7 +23924,7 @@ func (x *DueReminder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DueReminder.ProtoReflect.Descriptor instead.
 func (*DueReminder) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{243}
+	return file_messages_commands_proto_rawDescGZIP(), []int{245}
 }
 
 func (x *DueReminder) GetMethod() string {
@@ -23808,7 +23971,7 @@ type ImportResult struct {
 
 func (x *ImportResult) Reset() {
 	*x = ImportResult{}
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23820,7 +23983,7 @@ func (x *ImportResult) String() string {
 func (*ImportResult) ProtoMessage() {}
 
 func (x *ImportResult) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[244]
+	mi := &file_messages_commands_proto_msgTypes[246]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23833,7 +23996,7 @@ func (x *ImportResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResult.ProtoReflect.Descriptor instead.
 func (*ImportResult) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{244}
+	return file_messages_commands_proto_rawDescGZIP(), []int{246}
 }
 
 func (x *ImportResult) GetOutcome() ImportOutcome {
@@ -23873,7 +24036,7 @@ type ImportResults struct {
 
 func (x *ImportResults) Reset() {
 	*x = ImportResults{}
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23885,7 +24048,7 @@ func (x *ImportResults) String() string {
 func (*ImportResults) ProtoMessage() {}
 
 func (x *ImportResults) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[245]
+	mi := &file_messages_commands_proto_msgTypes[247]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23898,7 +24061,7 @@ func (x *ImportResults) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResults.ProtoReflect.Descriptor instead.
 func (*ImportResults) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{245}
+	return file_messages_commands_proto_rawDescGZIP(), []int{247}
 }
 
 func (x *ImportResults) GetResults() []*ImportResult {
@@ -23919,7 +24082,7 @@ type ImportCounts struct {
 
 func (x *ImportCounts) Reset() {
 	*x = ImportCounts{}
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23931,7 +24094,7 @@ func (x *ImportCounts) String() string {
 func (*ImportCounts) ProtoMessage() {}
 
 func (x *ImportCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[246]
+	mi := &file_messages_commands_proto_msgTypes[248]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23944,7 +24107,7 @@ func (x *ImportCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCounts.ProtoReflect.Descriptor instead.
 func (*ImportCounts) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{246}
+	return file_messages_commands_proto_rawDescGZIP(), []int{248}
 }
 
 func (x *ImportCounts) GetCreated() uint64 {
@@ -23972,7 +24135,7 @@ type MapWrites struct {
 
 func (x *MapWrites) Reset() {
 	*x = MapWrites{}
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -23984,7 +24147,7 @@ func (x *MapWrites) String() string {
 func (*MapWrites) ProtoMessage() {}
 
 func (x *MapWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[247]
+	mi := &file_messages_commands_proto_msgTypes[249]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -23997,7 +24160,7 @@ func (x *MapWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWrites.ProtoReflect.Descriptor instead.
 func (*MapWrites) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{247}
+	return file_messages_commands_proto_rawDescGZIP(), []int{249}
 }
 
 func (x *MapWrites) GetMap() string {
@@ -24027,7 +24190,7 @@ type MapEntry struct {
 
 func (x *MapEntry) Reset() {
 	*x = MapEntry{}
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24039,7 +24202,7 @@ func (x *MapEntry) String() string {
 func (*MapEntry) ProtoMessage() {}
 
 func (x *MapEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[248]
+	mi := &file_messages_commands_proto_msgTypes[250]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24052,7 +24215,7 @@ func (x *MapEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapEntry.ProtoReflect.Descriptor instead.
 func (*MapEntry) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{248}
+	return file_messages_commands_proto_rawDescGZIP(), []int{250}
 }
 
 func (x *MapEntry) GetKey() string {
@@ -24084,7 +24247,7 @@ type MapInfo struct {
 
 func (x *MapInfo) Reset() {
 	*x = MapInfo{}
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24096,7 +24259,7 @@ func (x *MapInfo) String() string {
 func (*MapInfo) ProtoMessage() {}
 
 func (x *MapInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[249]
+	mi := &file_messages_commands_proto_msgTypes[251]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24109,7 +24272,7 @@ func (x *MapInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapInfo.ProtoReflect.Descriptor instead.
 func (*MapInfo) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{249}
+	return file_messages_commands_proto_rawDescGZIP(), []int{251}
 }
 
 func (x *MapInfo) GetName() string {
@@ -24156,7 +24319,7 @@ type MapRange struct {
 
 func (x *MapRange) Reset() {
 	*x = MapRange{}
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24168,7 +24331,7 @@ func (x *MapRange) String() string {
 func (*MapRange) ProtoMessage() {}
 
 func (x *MapRange) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[250]
+	mi := &file_messages_commands_proto_msgTypes[252]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24181,7 +24344,7 @@ func (x *MapRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapRange.ProtoReflect.Descriptor instead.
 func (*MapRange) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{250}
+	return file_messages_commands_proto_rawDescGZIP(), []int{252}
 }
 
 func (x *MapRange) GetMap() string {
@@ -24246,7 +24409,7 @@ type MapPage struct {
 
 func (x *MapPage) Reset() {
 	*x = MapPage{}
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24258,7 +24421,7 @@ func (x *MapPage) String() string {
 func (*MapPage) ProtoMessage() {}
 
 func (x *MapPage) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[251]
+	mi := &file_messages_commands_proto_msgTypes[253]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24271,7 +24434,7 @@ func (x *MapPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapPage.ProtoReflect.Descriptor instead.
 func (*MapPage) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{251}
+	return file_messages_commands_proto_rawDescGZIP(), []int{253}
 }
 
 func (x *MapPage) GetEntries() []*MapEntry {
@@ -24299,7 +24462,7 @@ type Notified struct {
 
 func (x *Notified) Reset() {
 	*x = Notified{}
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24311,7 +24474,7 @@ func (x *Notified) String() string {
 func (*Notified) ProtoMessage() {}
 
 func (x *Notified) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[252]
+	mi := &file_messages_commands_proto_msgTypes[254]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24324,7 +24487,7 @@ func (x *Notified) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notified.ProtoReflect.Descriptor instead.
 func (*Notified) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{252}
+	return file_messages_commands_proto_rawDescGZIP(), []int{254}
 }
 
 func (x *Notified) GetActor() []byte {
@@ -24351,7 +24514,7 @@ type ItemsAdded struct {
 
 func (x *ItemsAdded) Reset() {
 	*x = ItemsAdded{}
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24363,7 +24526,7 @@ func (x *ItemsAdded) String() string {
 func (*ItemsAdded) ProtoMessage() {}
 
 func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[253]
+	mi := &file_messages_commands_proto_msgTypes[255]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24376,7 +24539,7 @@ func (x *ItemsAdded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemsAdded.ProtoReflect.Descriptor instead.
 func (*ItemsAdded) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{253}
+	return file_messages_commands_proto_rawDescGZIP(), []int{255}
 }
 
 func (x *ItemsAdded) GetCall() []byte {
@@ -24396,7 +24559,7 @@ type Scheduled struct {
 
 func (x *Scheduled) Reset() {
 	*x = Scheduled{}
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24408,7 +24571,7 @@ func (x *Scheduled) String() string {
 func (*Scheduled) ProtoMessage() {}
 
 func (x *Scheduled) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[254]
+	mi := &file_messages_commands_proto_msgTypes[256]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24421,7 +24584,7 @@ func (x *Scheduled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
 func (*Scheduled) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{254}
+	return file_messages_commands_proto_rawDescGZIP(), []int{256}
 }
 
 func (x *Scheduled) GetState() *ScheduleState {
@@ -24440,7 +24603,7 @@ type ScheduleDue struct {
 
 func (x *ScheduleDue) Reset() {
 	*x = ScheduleDue{}
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24452,7 +24615,7 @@ func (x *ScheduleDue) String() string {
 func (*ScheduleDue) ProtoMessage() {}
 
 func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[255]
+	mi := &file_messages_commands_proto_msgTypes[257]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24465,7 +24628,7 @@ func (x *ScheduleDue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleDue.ProtoReflect.Descriptor instead.
 func (*ScheduleDue) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{255}
+	return file_messages_commands_proto_rawDescGZIP(), []int{257}
 }
 
 // Ended says that a call has reached its terminal state.
@@ -24478,7 +24641,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24490,7 +24653,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[256]
+	mi := &file_messages_commands_proto_msgTypes[258]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24503,7 +24666,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{256}
+	return file_messages_commands_proto_rawDescGZIP(), []int{258}
 }
 
 func (x *Ended) GetCall() *Call {
@@ -24532,7 +24695,7 @@ type Manifest struct {
 
 func (x *Manifest) Reset() {
 	*x = Manifest{}
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24544,7 +24707,7 @@ func (x *Manifest) String() string {
 func (*Manifest) ProtoMessage() {}
 
 func (x *Manifest) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[257]
+	mi := &file_messages_commands_proto_msgTypes[259]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24557,7 +24720,7 @@ func (x *Manifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Manifest.ProtoReflect.Descriptor instead.
 func (*Manifest) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{257}
+	return file_messages_commands_proto_rawDescGZIP(), []int{259}
 }
 
 func (x *Manifest) GetFunctions() []*Function {
@@ -24615,7 +24778,7 @@ type AppSocket struct {
 
 func (x *AppSocket) Reset() {
 	*x = AppSocket{}
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24627,7 +24790,7 @@ func (x *AppSocket) String() string {
 func (*AppSocket) ProtoMessage() {}
 
 func (x *AppSocket) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[258]
+	mi := &file_messages_commands_proto_msgTypes[260]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24640,7 +24803,7 @@ func (x *AppSocket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppSocket.ProtoReflect.Descriptor instead.
 func (*AppSocket) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{258}
+	return file_messages_commands_proto_rawDescGZIP(), []int{260}
 }
 
 func (x *AppSocket) GetName() string {
@@ -24674,7 +24837,7 @@ type Progress struct {
 
 func (x *Progress) Reset() {
 	*x = Progress{}
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24686,7 +24849,7 @@ func (x *Progress) String() string {
 func (*Progress) ProtoMessage() {}
 
 func (x *Progress) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[259]
+	mi := &file_messages_commands_proto_msgTypes[261]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24699,7 +24862,7 @@ func (x *Progress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Progress.ProtoReflect.Descriptor instead.
 func (*Progress) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{259}
+	return file_messages_commands_proto_rawDescGZIP(), []int{261}
 }
 
 func (x *Progress) GetDone() uint64 {
@@ -24743,7 +24906,7 @@ type BlobPlacement struct {
 
 func (x *BlobPlacement) Reset() {
 	*x = BlobPlacement{}
-	mi := &file_messages_commands_proto_msgTypes[260]
+	mi := &file_messages_commands_proto_msgTypes[262]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24755,7 +24918,7 @@ func (x *BlobPlacement) String() string {
 func (*BlobPlacement) ProtoMessage() {}
 
 func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[260]
+	mi := &file_messages_commands_proto_msgTypes[262]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24768,7 +24931,7 @@ func (x *BlobPlacement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobPlacement.ProtoReflect.Descriptor instead.
 func (*BlobPlacement) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{260}
+	return file_messages_commands_proto_rawDescGZIP(), []int{262}
 }
 
 func (x *BlobPlacement) GetTicket() uint64 {
@@ -24817,7 +24980,7 @@ type BlobRecord struct {
 
 func (x *BlobRecord) Reset() {
 	*x = BlobRecord{}
-	mi := &file_messages_commands_proto_msgTypes[261]
+	mi := &file_messages_commands_proto_msgTypes[263]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24829,7 +24992,7 @@ func (x *BlobRecord) String() string {
 func (*BlobRecord) ProtoMessage() {}
 
 func (x *BlobRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[261]
+	mi := &file_messages_commands_proto_msgTypes[263]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24842,7 +25005,7 @@ func (x *BlobRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecord.ProtoReflect.Descriptor instead.
 func (*BlobRecord) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{261}
+	return file_messages_commands_proto_rawDescGZIP(), []int{263}
 }
 
 func (x *BlobRecord) GetHash() []byte {
@@ -24919,7 +25082,7 @@ type BlobRecords struct {
 
 func (x *BlobRecords) Reset() {
 	*x = BlobRecords{}
-	mi := &file_messages_commands_proto_msgTypes[262]
+	mi := &file_messages_commands_proto_msgTypes[264]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24931,7 +25094,7 @@ func (x *BlobRecords) String() string {
 func (*BlobRecords) ProtoMessage() {}
 
 func (x *BlobRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[262]
+	mi := &file_messages_commands_proto_msgTypes[264]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24944,7 +25107,7 @@ func (x *BlobRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlobRecords.ProtoReflect.Descriptor instead.
 func (*BlobRecords) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{262}
+	return file_messages_commands_proto_rawDescGZIP(), []int{264}
 }
 
 func (x *BlobRecords) GetRecords() []*BlobRecord {
@@ -24973,7 +25136,7 @@ type PutBlobs struct {
 
 func (x *PutBlobs) Reset() {
 	*x = PutBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[263]
+	mi := &file_messages_commands_proto_msgTypes[265]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -24985,7 +25148,7 @@ func (x *PutBlobs) String() string {
 func (*PutBlobs) ProtoMessage() {}
 
 func (x *PutBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[263]
+	mi := &file_messages_commands_proto_msgTypes[265]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -24998,7 +25161,7 @@ func (x *PutBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutBlobs.ProtoReflect.Descriptor instead.
 func (*PutBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{263}
+	return file_messages_commands_proto_rawDescGZIP(), []int{265}
 }
 
 func (x *PutBlobs) GetBlobs() []*BlobRecord {
@@ -25018,7 +25181,7 @@ type SealBlobs struct {
 
 func (x *SealBlobs) Reset() {
 	*x = SealBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[264]
+	mi := &file_messages_commands_proto_msgTypes[266]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -25030,7 +25193,7 @@ func (x *SealBlobs) String() string {
 func (*SealBlobs) ProtoMessage() {}
 
 func (x *SealBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[264]
+	mi := &file_messages_commands_proto_msgTypes[266]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -25043,7 +25206,7 @@ func (x *SealBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealBlobs.ProtoReflect.Descriptor instead.
 func (*SealBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{264}
+	return file_messages_commands_proto_rawDescGZIP(), []int{266}
 }
 
 func (x *SealBlobs) GetBlobs() []*BlobRecord {
@@ -25066,7 +25229,7 @@ type SetUpload struct {
 
 func (x *SetUpload) Reset() {
 	*x = SetUpload{}
-	mi := &file_messages_commands_proto_msgTypes[265]
+	mi := &file_messages_commands_proto_msgTypes[267]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -25078,7 +25241,7 @@ func (x *SetUpload) String() string {
 func (*SetUpload) ProtoMessage() {}
 
 func (x *SetUpload) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[265]
+	mi := &file_messages_commands_proto_msgTypes[267]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -25091,7 +25254,7 @@ func (x *SetUpload) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetUpload.ProtoReflect.Descriptor instead.
 func (*SetUpload) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{265}
+	return file_messages_commands_proto_rawDescGZIP(), []int{267}
 }
 
 func (x *SetUpload) GetId() []byte {
@@ -25134,7 +25297,7 @@ type LeaseBlobs struct {
 
 func (x *LeaseBlobs) Reset() {
 	*x = LeaseBlobs{}
-	mi := &file_messages_commands_proto_msgTypes[266]
+	mi := &file_messages_commands_proto_msgTypes[268]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -25146,7 +25309,7 @@ func (x *LeaseBlobs) String() string {
 func (*LeaseBlobs) ProtoMessage() {}
 
 func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[266]
+	mi := &file_messages_commands_proto_msgTypes[268]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -25159,7 +25322,7 @@ func (x *LeaseBlobs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseBlobs.ProtoReflect.Descriptor instead.
 func (*LeaseBlobs) Descriptor() ([]byte, []int) {
-	return file_messages_commands_proto_rawDescGZIP(), []int{266}
+	return file_messages_commands_proto_rawDescGZIP(), []int{268}
 }
 
 func (x *LeaseBlobs) GetId() string {
@@ -25193,7 +25356,7 @@ type VisitsChanged_Hook struct {
 
 func (x *VisitsChanged_Hook) Reset() {
 	*x = VisitsChanged_Hook{}
-	mi := &file_messages_commands_proto_msgTypes[267]
+	mi := &file_messages_commands_proto_msgTypes[269]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -25205,7 +25368,7 @@ func (x *VisitsChanged_Hook) String() string {
 func (*VisitsChanged_Hook) ProtoMessage() {}
 
 func (x *VisitsChanged_Hook) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[267]
+	mi := &file_messages_commands_proto_msgTypes[269]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -25246,7 +25409,7 @@ type VisitsChanged_Outcome struct {
 
 func (x *VisitsChanged_Outcome) Reset() {
 	*x = VisitsChanged_Outcome{}
-	mi := &file_messages_commands_proto_msgTypes[268]
+	mi := &file_messages_commands_proto_msgTypes[270]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -25258,7 +25421,7 @@ func (x *VisitsChanged_Outcome) String() string {
 func (*VisitsChanged_Outcome) ProtoMessage() {}
 
 func (x *VisitsChanged_Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_messages_commands_proto_msgTypes[268]
+	mi := &file_messages_commands_proto_msgTypes[270]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -25334,7 +25497,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x18\n" +
 	"\aattempt\x18\x04 \x01(\rR\aattempt\x12\x12\n" +
-	"\x04node\x18\x05 \x01(\tR\x04node\"\x84\x1c\n" +
+	"\x04node\x18\x05 \x01(\tR\x04node\"\xba\x1c\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x16\n" +
 	"\x06socket\x18\x02 \x01(\tR\x06socket\x12\x12\n" +
@@ -25364,7 +25527,10 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\vrouting_key\x18) \x01(\tR\n" +
 	"routingKey\x12\x15\n" +
 	"\x05asked\x18\x96\x01 \x01(\fR\x05asked\x12\x1a\n" +
-	"\brelay_of\x18\x8e\a \x01(\fR\arelayOf\x12\x12\n" +
+	"\brelay_of\x18\x8e\a \x01(\fR\arelayOf\x124\n" +
+	"\n" +
+	"resumption\x18\xec\t \x01(\v2\x13.flow.v1.ResumptionR\n" +
+	"resumption\x12\x12\n" +
 	"\x04tick\x18. \x01(\x03R\x04tick\x12\x12\n" +
 	"\x04hops\x18$ \x01(\rR\x04hops\x12\x19\n" +
 	"\bcatch_up\x18/ \x01(\bR\acatchUp\x12\x1a\n" +
@@ -26090,7 +26256,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\bpackages\x18\x06 \x01(\fR\bpackages:\f\x8a\xb5\x18\b\bW\x10\x01\x18\x00 \x01\"Q\n" +
 	"\tPruneCode\x12\x1c\n" +
 	"\tprocessor\x18\x01 \x01(\tR\tprocessor\x12\x18\n" +
-	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\xff\v\n" +
+	"\acommits\x18\x02 \x03(\tR\acommits:\f\x8a\xb5\x18\b\bX\x10\x01\x18\x00 \x01\"\x9a\f\n" +
 	"\x0fConfigureSocket\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1c\n" +
@@ -26140,6 +26306,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x05route\x18\x8e\a \x01(\v2\x0e.flow.v1.RouteR\x05route\x12\x1e\n" +
 	"\n" +
 	"latest_key\x18\x8f\a \x01(\x03R\tlatestKey\x12\x19\n" +
+	"\adrained\x18\xec\t \x01(\bR\adrained\x12\x19\n" +
 	"\awebhook\x18\xb3\a \x01(\bR\awebhook\x12!\n" +
 	"\fgate_at_home\x18\xb4\a \x01(\bR\n" +
 	"gateAtHome\x12\x0f\n" +
@@ -26744,7 +26911,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"routingKey\x12!\n" +
 	"\boptional\x18\xaa\a \x01(\bB\x04\xa8\xb5\x18\x10R\boptionalB\n" +
 	"\n" +
-	"\b_refusal\"\xde\x03\n" +
+	"\b_refusal\"\xcc\x04\n" +
 	"\bSendCall\x12$\n" +
 	"\x04call\x18\x01 \x01(\v2\x10.flow.v1.EnqueueR\x04call\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12!\n" +
@@ -26764,8 +26931,21 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\x04tick\x18\xb1\a \x01(\x03R\x04tick\x12\x1a\n" +
 	"\bcatch_up\x18\xb2\a \x01(\bR\acatchUp\x12 \n" +
 	"\vbatch_limit\x18\xc5\a \x01(\rR\n" +
-	"batchLimit:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01B\x0e\n" +
-	"\f_mailbox_key\"\xc5\x01\n" +
+	"batchLimit\x124\n" +
+	"\n" +
+	"resumption\x18\xec\t \x01(\v2\x13.flow.v1.ResumptionR\n" +
+	"resumption\x126\n" +
+	"\breturned\x18\xed\t \x01(\v2\x19.flow.v1.ReturnedWorkflowR\breturned:\f\x8a\xb5\x18\b\b5\x10\x01\x18\x00 \x01B\x0e\n" +
+	"\f_mailbox_key\"H\n" +
+	"\n" +
+	"Resumption\x12\x12\n" +
+	"\x04call\x18\x01 \x01(\fR\x04call\x12\x10\n" +
+	"\x03due\x18\x02 \x01(\x03R\x03due\x12\x14\n" +
+	"\x05holds\x18\x03 \x03(\tR\x05holds\"\x87\x01\n" +
+	"\x10ReturnedWorkflow\x122\n" +
+	"\bworkflow\x18\x01 \x01(\v2\x16.flow.v1.StartWorkflowR\bworkflow\x12\x16\n" +
+	"\x06brings\x18\x02 \x03(\fR\x06brings\x12'\n" +
+	"\aattempt\x18\x03 \x01(\v2\r.flow.v1.CallR\aattempt\"\xc5\x01\n" +
 	"\vAppendItems\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x12\n" +
@@ -27010,7 +27190,7 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x03 \x01(\rR\n" +
 	"partitions\x12+\n" +
-	"\afounder\x18\x04 \x01(\v2\x11.flow.v1.NodeInfoR\afounder:\f\x8a\xb5\x18\b\bd\x10\x02\x18\x00 \x01\"\xdf\a\n" +
+	"\afounder\x18\x04 \x01(\v2\x11.flow.v1.NodeInfoR\afounder:\f\x8a\xb5\x18\b\bd\x10\x02\x18\x00 \x01\"\xfb\a\n" +
 	"\bNodeInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -27034,7 +27214,8 @@ const file_messages_commands_proto_rawDesc = "" +
 	"\atrouble\x18\x12 \x01(\tR\atrouble\x12\x1d\n" +
 	"\n" +
 	"disk_short\x18\x13 \x01(\bR\tdiskShort\x12\x1c\n" +
-	"\tdisk_full\x18\x8e\x02 \x01(\bR\bdiskFull\x12\"\n" +
+	"\tdisk_full\x18\x8e\x02 \x01(\bR\bdiskFull\x12\x1a\n" +
+	"\bdisk_low\x18\xec\t \x01(\bR\adiskLow\x12\"\n" +
 	"\fdisk_stalled\x18\x8f\x02 \x01(\bR\vdiskStalled\x12#\n" +
 	"\rfeature_level\x18\x14 \x01(\rR\ffeatureLevel\x12\x19\n" +
 	"\bany_name\x18\x15 \x01(\bR\aanyName\x12\x16\n" +
@@ -27700,7 +27881,7 @@ func file_messages_commands_proto_rawDescGZIP() []byte {
 }
 
 var file_messages_commands_proto_enumTypes = make([]protoimpl.EnumInfo, 14)
-var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 270)
+var file_messages_commands_proto_msgTypes = make([]protoimpl.MessageInfo, 272)
 var file_messages_commands_proto_goTypes = []any{
 	(CallState)(0),                // 0: flow.v1.CallState
 	(Hold)(0),                     // 1: flow.v1.Hold
@@ -27868,458 +28049,465 @@ var file_messages_commands_proto_goTypes = []any{
 	(*Reminder)(nil),              // 163: flow.v1.Reminder
 	(*Request)(nil),               // 164: flow.v1.Request
 	(*SendCall)(nil),              // 165: flow.v1.SendCall
-	(*AppendItems)(nil),           // 166: flow.v1.AppendItems
-	(*TurnInput)(nil),             // 167: flow.v1.TurnInput
-	(*Turn)(nil),                  // 168: flow.v1.Turn
-	(*TurnStart)(nil),             // 169: flow.v1.TurnStart
-	(*StepStart)(nil),             // 170: flow.v1.StepStart
-	(*TurnOffer)(nil),             // 171: flow.v1.TurnOffer
-	(*Orphan)(nil),                // 172: flow.v1.Orphan
-	(*RerunCall)(nil),             // 173: flow.v1.RerunCall
-	(*Repetition)(nil),            // 174: flow.v1.Repetition
-	(*CopiedHead)(nil),            // 175: flow.v1.CopiedHead
-	(*CopiedRecorder)(nil),        // 176: flow.v1.CopiedRecorder
-	(*CopiedEntry)(nil),           // 177: flow.v1.CopiedEntry
-	(*CopiedPosition)(nil),        // 178: flow.v1.CopiedPosition
-	(*JournalPiece)(nil),          // 179: flow.v1.JournalPiece
-	(*SetHeir)(nil),               // 180: flow.v1.SetHeir
-	(*RewindCall)(nil),            // 181: flow.v1.RewindCall
-	(*RewindPlan)(nil),            // 182: flow.v1.RewindPlan
-	(*RepairCall)(nil),            // 183: flow.v1.RepairCall
-	(*ChildCommit)(nil),           // 184: flow.v1.ChildCommit
-	(*RepairedCall)(nil),          // 185: flow.v1.RepairedCall
-	(*RetryNow)(nil),              // 186: flow.v1.RetryNow
-	(*Resolution)(nil),            // 187: flow.v1.Resolution
-	(*EraseCalls)(nil),            // 188: flow.v1.EraseCalls
-	(*EraseActor)(nil),            // 189: flow.v1.EraseActor
-	(*EraseRemains)(nil),          // 190: flow.v1.EraseRemains
-	(*BeginErasure)(nil),          // 191: flow.v1.BeginErasure
-	(*BlankedAudit)(nil),          // 192: flow.v1.BlankedAudit
-	(*FinishErasure)(nil),         // 193: flow.v1.FinishErasure
-	(*RequestPurge)(nil),          // 194: flow.v1.RequestPurge
-	(*RecordPurge)(nil),           // 195: flow.v1.RecordPurge
-	(*RecordErasureBackup)(nil),   // 196: flow.v1.RecordErasureBackup
-	(*Found)(nil),                 // 197: flow.v1.Found
-	(*NodeInfo)(nil),              // 198: flow.v1.NodeInfo
-	(*NodeUp)(nil),                // 199: flow.v1.NodeUp
-	(*NodeDown)(nil),              // 200: flow.v1.NodeDown
-	(*NodeLinks)(nil),             // 201: flow.v1.NodeLinks
-	(*BeginRepair)(nil),           // 202: flow.v1.BeginRepair
-	(*EndRepair)(nil),             // 203: flow.v1.EndRepair
-	(*SetForming)(nil),            // 204: flow.v1.SetForming
-	(*NodeRemove)(nil),            // 205: flow.v1.NodeRemove
-	(*Rebalance)(nil),             // 206: flow.v1.Rebalance
-	(*Create)(nil),                // 207: flow.v1.Create
-	(*By)(nil),                    // 208: flow.v1.By
-	(*Function)(nil),              // 209: flow.v1.Function
-	(*Parameter)(nil),             // 210: flow.v1.Parameter
-	(*Update)(nil),                // 211: flow.v1.Update
-	(*Delete)(nil),                // 212: flow.v1.Delete
-	(*StoreCommit)(nil),           // 213: flow.v1.StoreCommit
-	(*DropRepository)(nil),        // 214: flow.v1.DropRepository
-	(*RecordLogin)(nil),           // 215: flow.v1.RecordLogin
-	(*RecordEdit)(nil),            // 216: flow.v1.RecordEdit
-	(*ReviewManifest)(nil),        // 217: flow.v1.ReviewManifest
-	(*ValuePeriod)(nil),           // 218: flow.v1.ValuePeriod
-	(*ValueChange)(nil),           // 219: flow.v1.ValueChange
-	(*StagedSettings)(nil),        // 220: flow.v1.StagedSettings
-	(*Rollback)(nil),              // 221: flow.v1.Rollback
-	(*ExpectSocket)(nil),          // 222: flow.v1.ExpectSocket
-	(*AbandonSockets)(nil),        // 223: flow.v1.AbandonSockets
-	(*DecideCanary)(nil),          // 224: flow.v1.DecideCanary
-	(*SetTargets)(nil),            // 225: flow.v1.SetTargets
-	(*SlotTarget)(nil),            // 226: flow.v1.SlotTarget
-	(*ApplyChanges)(nil),          // 227: flow.v1.ApplyChanges
-	(*PlaceSockets)(nil),          // 228: flow.v1.PlaceSockets
-	(*SocketPlace)(nil),           // 229: flow.v1.SocketPlace
-	(*Point)(nil),                 // 230: flow.v1.Point
-	(*ModelChange)(nil),           // 231: flow.v1.ModelChange
-	(*Report)(nil),                // 232: flow.v1.Report
-	(*DeploymentReport)(nil),      // 233: flow.v1.DeploymentReport
-	(*PlaceGroup)(nil),            // 234: flow.v1.PlaceGroup
-	(*RaiseFeatureLevel)(nil),     // 235: flow.v1.RaiseFeatureLevel
-	(*ForceFeatureLevel)(nil),     // 236: flow.v1.ForceFeatureLevel
-	(*RecordBackup)(nil),          // 237: flow.v1.RecordBackup
-	(*SetFeatureLevel)(nil),       // 238: flow.v1.SetFeatureLevel
-	(*Replica)(nil),               // 239: flow.v1.Replica
-	(*GroupPlacement)(nil),        // 240: flow.v1.GroupPlacement
-	(*ErrorInfo)(nil),             // 241: flow.v1.ErrorInfo
-	(*Location)(nil),              // 242: flow.v1.Location
-	(*Reply)(nil),                 // 243: flow.v1.Reply
-	(*Replies)(nil),               // 244: flow.v1.Replies
-	(*ChunkPut)(nil),              // 245: flow.v1.ChunkPut
-	(*Enqueued)(nil),              // 246: flow.v1.Enqueued
-	(*Changed)(nil),               // 247: flow.v1.Changed
-	(*Deliveries)(nil),            // 248: flow.v1.Deliveries
-	(*Completed)(nil),             // 249: flow.v1.Completed
-	(*CallReply)(nil),             // 250: flow.v1.CallReply
-	(*DeadLetter)(nil),            // 251: flow.v1.DeadLetter
-	(*Start)(nil),                 // 252: flow.v1.Start
-	(*Spacing)(nil),               // 253: flow.v1.Spacing
-	(*Abort)(nil),                 // 254: flow.v1.Abort
-	(*ImportActors)(nil),          // 255: flow.v1.ImportActors
-	(*ActorData)(nil),             // 256: flow.v1.ActorData
-	(*DueReminder)(nil),           // 257: flow.v1.DueReminder
-	(*ImportResult)(nil),          // 258: flow.v1.ImportResult
-	(*ImportResults)(nil),         // 259: flow.v1.ImportResults
-	(*ImportCounts)(nil),          // 260: flow.v1.ImportCounts
-	(*MapWrites)(nil),             // 261: flow.v1.MapWrites
-	(*MapEntry)(nil),              // 262: flow.v1.MapEntry
-	(*MapInfo)(nil),               // 263: flow.v1.MapInfo
-	(*MapRange)(nil),              // 264: flow.v1.MapRange
-	(*MapPage)(nil),               // 265: flow.v1.MapPage
-	(*Notified)(nil),              // 266: flow.v1.Notified
-	(*ItemsAdded)(nil),            // 267: flow.v1.ItemsAdded
-	(*Scheduled)(nil),             // 268: flow.v1.Scheduled
-	(*ScheduleDue)(nil),           // 269: flow.v1.ScheduleDue
-	(*Ended)(nil),                 // 270: flow.v1.Ended
-	(*Manifest)(nil),              // 271: flow.v1.Manifest
-	(*AppSocket)(nil),             // 272: flow.v1.AppSocket
-	(*Progress)(nil),              // 273: flow.v1.Progress
-	(*BlobPlacement)(nil),         // 274: flow.v1.BlobPlacement
-	(*BlobRecord)(nil),            // 275: flow.v1.BlobRecord
-	(*BlobRecords)(nil),           // 276: flow.v1.BlobRecords
-	(*PutBlobs)(nil),              // 277: flow.v1.PutBlobs
-	(*SealBlobs)(nil),             // 278: flow.v1.SealBlobs
-	(*SetUpload)(nil),             // 279: flow.v1.SetUpload
-	(*LeaseBlobs)(nil),            // 280: flow.v1.LeaseBlobs
-	(*VisitsChanged_Hook)(nil),    // 281: flow.v1.VisitsChanged.Hook
-	(*VisitsChanged_Outcome)(nil), // 282: flow.v1.VisitsChanged.Outcome
-	nil,                           // 283: flow.v1.NodeInfo.ResourcesEntry
-	(FunctionKind)(0),             // 284: flow.v1.FunctionKind
-	(*Code)(nil),                  // 285: flow.v1.Code
-	(*ExternalCode)(nil),          // 286: flow.v1.ExternalCode
-	(*Object)(nil),                // 287: flow.v1.Object
-	(*Setting)(nil),               // 288: flow.v1.Setting
-	(*Webhook)(nil),               // 289: flow.v1.Webhook
-	(ArgumentKind)(0),             // 290: flow.v1.ArgumentKind
-	(Kind)(0),                     // 291: flow.v1.Kind
-	(*StoredCommit)(nil),          // 292: flow.v1.StoredCommit
-	(*Socket)(nil),                // 293: flow.v1.Socket
-	(*BuildProblem)(nil),          // 294: flow.v1.BuildProblem
-	(*BackupStatus)(nil),          // 295: flow.v1.BackupStatus
+	(*Resumption)(nil),            // 166: flow.v1.Resumption
+	(*ReturnedWorkflow)(nil),      // 167: flow.v1.ReturnedWorkflow
+	(*AppendItems)(nil),           // 168: flow.v1.AppendItems
+	(*TurnInput)(nil),             // 169: flow.v1.TurnInput
+	(*Turn)(nil),                  // 170: flow.v1.Turn
+	(*TurnStart)(nil),             // 171: flow.v1.TurnStart
+	(*StepStart)(nil),             // 172: flow.v1.StepStart
+	(*TurnOffer)(nil),             // 173: flow.v1.TurnOffer
+	(*Orphan)(nil),                // 174: flow.v1.Orphan
+	(*RerunCall)(nil),             // 175: flow.v1.RerunCall
+	(*Repetition)(nil),            // 176: flow.v1.Repetition
+	(*CopiedHead)(nil),            // 177: flow.v1.CopiedHead
+	(*CopiedRecorder)(nil),        // 178: flow.v1.CopiedRecorder
+	(*CopiedEntry)(nil),           // 179: flow.v1.CopiedEntry
+	(*CopiedPosition)(nil),        // 180: flow.v1.CopiedPosition
+	(*JournalPiece)(nil),          // 181: flow.v1.JournalPiece
+	(*SetHeir)(nil),               // 182: flow.v1.SetHeir
+	(*RewindCall)(nil),            // 183: flow.v1.RewindCall
+	(*RewindPlan)(nil),            // 184: flow.v1.RewindPlan
+	(*RepairCall)(nil),            // 185: flow.v1.RepairCall
+	(*ChildCommit)(nil),           // 186: flow.v1.ChildCommit
+	(*RepairedCall)(nil),          // 187: flow.v1.RepairedCall
+	(*RetryNow)(nil),              // 188: flow.v1.RetryNow
+	(*Resolution)(nil),            // 189: flow.v1.Resolution
+	(*EraseCalls)(nil),            // 190: flow.v1.EraseCalls
+	(*EraseActor)(nil),            // 191: flow.v1.EraseActor
+	(*EraseRemains)(nil),          // 192: flow.v1.EraseRemains
+	(*BeginErasure)(nil),          // 193: flow.v1.BeginErasure
+	(*BlankedAudit)(nil),          // 194: flow.v1.BlankedAudit
+	(*FinishErasure)(nil),         // 195: flow.v1.FinishErasure
+	(*RequestPurge)(nil),          // 196: flow.v1.RequestPurge
+	(*RecordPurge)(nil),           // 197: flow.v1.RecordPurge
+	(*RecordErasureBackup)(nil),   // 198: flow.v1.RecordErasureBackup
+	(*Found)(nil),                 // 199: flow.v1.Found
+	(*NodeInfo)(nil),              // 200: flow.v1.NodeInfo
+	(*NodeUp)(nil),                // 201: flow.v1.NodeUp
+	(*NodeDown)(nil),              // 202: flow.v1.NodeDown
+	(*NodeLinks)(nil),             // 203: flow.v1.NodeLinks
+	(*BeginRepair)(nil),           // 204: flow.v1.BeginRepair
+	(*EndRepair)(nil),             // 205: flow.v1.EndRepair
+	(*SetForming)(nil),            // 206: flow.v1.SetForming
+	(*NodeRemove)(nil),            // 207: flow.v1.NodeRemove
+	(*Rebalance)(nil),             // 208: flow.v1.Rebalance
+	(*Create)(nil),                // 209: flow.v1.Create
+	(*By)(nil),                    // 210: flow.v1.By
+	(*Function)(nil),              // 211: flow.v1.Function
+	(*Parameter)(nil),             // 212: flow.v1.Parameter
+	(*Update)(nil),                // 213: flow.v1.Update
+	(*Delete)(nil),                // 214: flow.v1.Delete
+	(*StoreCommit)(nil),           // 215: flow.v1.StoreCommit
+	(*DropRepository)(nil),        // 216: flow.v1.DropRepository
+	(*RecordLogin)(nil),           // 217: flow.v1.RecordLogin
+	(*RecordEdit)(nil),            // 218: flow.v1.RecordEdit
+	(*ReviewManifest)(nil),        // 219: flow.v1.ReviewManifest
+	(*ValuePeriod)(nil),           // 220: flow.v1.ValuePeriod
+	(*ValueChange)(nil),           // 221: flow.v1.ValueChange
+	(*StagedSettings)(nil),        // 222: flow.v1.StagedSettings
+	(*Rollback)(nil),              // 223: flow.v1.Rollback
+	(*ExpectSocket)(nil),          // 224: flow.v1.ExpectSocket
+	(*AbandonSockets)(nil),        // 225: flow.v1.AbandonSockets
+	(*DecideCanary)(nil),          // 226: flow.v1.DecideCanary
+	(*SetTargets)(nil),            // 227: flow.v1.SetTargets
+	(*SlotTarget)(nil),            // 228: flow.v1.SlotTarget
+	(*ApplyChanges)(nil),          // 229: flow.v1.ApplyChanges
+	(*PlaceSockets)(nil),          // 230: flow.v1.PlaceSockets
+	(*SocketPlace)(nil),           // 231: flow.v1.SocketPlace
+	(*Point)(nil),                 // 232: flow.v1.Point
+	(*ModelChange)(nil),           // 233: flow.v1.ModelChange
+	(*Report)(nil),                // 234: flow.v1.Report
+	(*DeploymentReport)(nil),      // 235: flow.v1.DeploymentReport
+	(*PlaceGroup)(nil),            // 236: flow.v1.PlaceGroup
+	(*RaiseFeatureLevel)(nil),     // 237: flow.v1.RaiseFeatureLevel
+	(*ForceFeatureLevel)(nil),     // 238: flow.v1.ForceFeatureLevel
+	(*RecordBackup)(nil),          // 239: flow.v1.RecordBackup
+	(*SetFeatureLevel)(nil),       // 240: flow.v1.SetFeatureLevel
+	(*Replica)(nil),               // 241: flow.v1.Replica
+	(*GroupPlacement)(nil),        // 242: flow.v1.GroupPlacement
+	(*ErrorInfo)(nil),             // 243: flow.v1.ErrorInfo
+	(*Location)(nil),              // 244: flow.v1.Location
+	(*Reply)(nil),                 // 245: flow.v1.Reply
+	(*Replies)(nil),               // 246: flow.v1.Replies
+	(*ChunkPut)(nil),              // 247: flow.v1.ChunkPut
+	(*Enqueued)(nil),              // 248: flow.v1.Enqueued
+	(*Changed)(nil),               // 249: flow.v1.Changed
+	(*Deliveries)(nil),            // 250: flow.v1.Deliveries
+	(*Completed)(nil),             // 251: flow.v1.Completed
+	(*CallReply)(nil),             // 252: flow.v1.CallReply
+	(*DeadLetter)(nil),            // 253: flow.v1.DeadLetter
+	(*Start)(nil),                 // 254: flow.v1.Start
+	(*Spacing)(nil),               // 255: flow.v1.Spacing
+	(*Abort)(nil),                 // 256: flow.v1.Abort
+	(*ImportActors)(nil),          // 257: flow.v1.ImportActors
+	(*ActorData)(nil),             // 258: flow.v1.ActorData
+	(*DueReminder)(nil),           // 259: flow.v1.DueReminder
+	(*ImportResult)(nil),          // 260: flow.v1.ImportResult
+	(*ImportResults)(nil),         // 261: flow.v1.ImportResults
+	(*ImportCounts)(nil),          // 262: flow.v1.ImportCounts
+	(*MapWrites)(nil),             // 263: flow.v1.MapWrites
+	(*MapEntry)(nil),              // 264: flow.v1.MapEntry
+	(*MapInfo)(nil),               // 265: flow.v1.MapInfo
+	(*MapRange)(nil),              // 266: flow.v1.MapRange
+	(*MapPage)(nil),               // 267: flow.v1.MapPage
+	(*Notified)(nil),              // 268: flow.v1.Notified
+	(*ItemsAdded)(nil),            // 269: flow.v1.ItemsAdded
+	(*Scheduled)(nil),             // 270: flow.v1.Scheduled
+	(*ScheduleDue)(nil),           // 271: flow.v1.ScheduleDue
+	(*Ended)(nil),                 // 272: flow.v1.Ended
+	(*Manifest)(nil),              // 273: flow.v1.Manifest
+	(*AppSocket)(nil),             // 274: flow.v1.AppSocket
+	(*Progress)(nil),              // 275: flow.v1.Progress
+	(*BlobPlacement)(nil),         // 276: flow.v1.BlobPlacement
+	(*BlobRecord)(nil),            // 277: flow.v1.BlobRecord
+	(*BlobRecords)(nil),           // 278: flow.v1.BlobRecords
+	(*PutBlobs)(nil),              // 279: flow.v1.PutBlobs
+	(*SealBlobs)(nil),             // 280: flow.v1.SealBlobs
+	(*SetUpload)(nil),             // 281: flow.v1.SetUpload
+	(*LeaseBlobs)(nil),            // 282: flow.v1.LeaseBlobs
+	(*VisitsChanged_Hook)(nil),    // 283: flow.v1.VisitsChanged.Hook
+	(*VisitsChanged_Outcome)(nil), // 284: flow.v1.VisitsChanged.Outcome
+	nil,                           // 285: flow.v1.NodeInfo.ResourcesEntry
+	(FunctionKind)(0),             // 286: flow.v1.FunctionKind
+	(*Code)(nil),                  // 287: flow.v1.Code
+	(*ExternalCode)(nil),          // 288: flow.v1.ExternalCode
+	(*Object)(nil),                // 289: flow.v1.Object
+	(*Setting)(nil),               // 290: flow.v1.Setting
+	(*Webhook)(nil),               // 291: flow.v1.Webhook
+	(ArgumentKind)(0),             // 292: flow.v1.ArgumentKind
+	(Kind)(0),                     // 293: flow.v1.Kind
+	(*StoredCommit)(nil),          // 294: flow.v1.StoredCommit
+	(*Socket)(nil),                // 295: flow.v1.Socket
+	(*BuildProblem)(nil),          // 296: flow.v1.BuildProblem
+	(*BackupStatus)(nil),          // 297: flow.v1.BackupStatus
 }
 var file_messages_commands_proto_depIdxs = []int32{
 	15,  // 0: flow.v1.Arguments.named:type_name -> flow.v1.NamedValue
 	16,  // 1: flow.v1.Failure.cause:type_name -> flow.v1.Failure
 	16,  // 2: flow.v1.Failure.members:type_name -> flow.v1.Failure
 	22,  // 3: flow.v1.Call.step:type_name -> flow.v1.Step
-	284, // 4: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
-	26,  // 5: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
-	21,  // 6: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
-	17,  // 7: flow.v1.Call.events:type_name -> flow.v1.Event
-	0,   // 8: flow.v1.Call.state:type_name -> flow.v1.CallState
-	1,   // 9: flow.v1.Call.held:type_name -> flow.v1.Hold
-	20,  // 10: flow.v1.Call.charge:type_name -> flow.v1.Charge
-	19,  // 11: flow.v1.Call.leased_batch:type_name -> flow.v1.LeasedBatch
-	273, // 12: flow.v1.Call.progress:type_name -> flow.v1.Progress
-	16,  // 13: flow.v1.Call.last_error:type_name -> flow.v1.Failure
-	16,  // 14: flow.v1.Call.error:type_name -> flow.v1.Failure
-	14,  // 15: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
-	27,  // 16: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
-	47,  // 17: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
-	285, // 18: flow.v1.LeasedBatch.code:type_name -> flow.v1.Code
-	26,  // 19: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
-	25,  // 20: flow.v1.Step.loop:type_name -> flow.v1.Loop
-	24,  // 21: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
-	23,  // 22: flow.v1.Step.closure:type_name -> flow.v1.Closure
-	2,   // 23: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
-	14,  // 24: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
-	21,  // 25: flow.v1.Arrival.run_tags:type_name -> flow.v1.RunTags
-	31,  // 26: flow.v1.Arrival.placeholder:type_name -> flow.v1.Placeholder
-	14,  // 27: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
-	26,  // 28: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
-	21,  // 29: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
-	21,  // 30: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
-	0,   // 31: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
-	31,  // 32: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
-	120, // 33: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
-	34,  // 34: flow.v1.Bind.binding:type_name -> flow.v1.Binding
-	34,  // 35: flow.v1.Bind.bound:type_name -> flow.v1.Binding
-	14,  // 36: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
-	21,  // 37: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
-	37,  // 38: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
-	39,  // 39: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
-	14,  // 40: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
-	3,   // 41: flow.v1.Part.kind:type_name -> flow.v1.PartKind
-	14,  // 42: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
-	26,  // 43: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
-	44,  // 44: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
-	45,  // 45: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
-	4,   // 46: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
-	29,  // 47: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
-	43,  // 48: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
-	47,  // 49: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
-	48,  // 50: flow.v1.Rerun.from:type_name -> flow.v1.Place
-	50,  // 51: flow.v1.Ask.answer:type_name -> flow.v1.Answer
-	29,  // 52: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
-	22,  // 53: flow.v1.Ask.step:type_name -> flow.v1.Step
-	50,  // 54: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
-	29,  // 55: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
-	120, // 56: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
-	167, // 57: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
-	29,  // 58: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
-	248, // 59: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
-	29,  // 60: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
-	22,  // 61: flow.v1.BeginStep.step:type_name -> flow.v1.Step
-	285, // 62: flow.v1.BeginStep.code:type_name -> flow.v1.Code
-	22,  // 63: flow.v1.EndedStep.step:type_name -> flow.v1.Step
-	0,   // 64: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
-	16,  // 65: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
-	46,  // 66: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
-	62,  // 67: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
-	14,  // 68: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
-	26,  // 69: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
-	21,  // 70: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
-	133, // 71: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
-	5,   // 72: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
-	72,  // 73: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
-	6,   // 74: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
-	16,  // 75: flow.v1.Complete.failure:type_name -> flow.v1.Failure
-	15,  // 76: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
-	160, // 77: flow.v1.Complete.changes:type_name -> flow.v1.Changes
-	76,  // 78: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
-	273, // 79: flow.v1.Complete.progress:type_name -> flow.v1.Progress
-	75,  // 80: flow.v1.Complete.members:type_name -> flow.v1.MemberOutcome
-	6,   // 81: flow.v1.MemberOutcome.outcome:type_name -> flow.v1.Outcome
-	16,  // 82: flow.v1.MemberOutcome.failure:type_name -> flow.v1.Failure
-	76,  // 83: flow.v1.MemberOutcome.snooze:type_name -> flow.v1.Snooze
-	74,  // 84: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
-	285, // 85: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
-	87,  // 86: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
-	85,  // 87: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
-	84,  // 88: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
-	218, // 89: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
-	86,  // 90: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
-	86,  // 91: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
-	285, // 92: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
-	121, // 93: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
-	122, // 94: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
-	210, // 95: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
-	120, // 96: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
-	107, // 97: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
-	284, // 98: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
-	135, // 99: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
-	93,  // 100: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
-	92,  // 101: flow.v1.ConfigureSocket.topics:type_name -> flow.v1.TopicHome
-	34,  // 102: flow.v1.ConfigureSocket.renamed_to:type_name -> flow.v1.Binding
-	135, // 103: flow.v1.Route.key:type_name -> flow.v1.KeyRules
-	93,  // 104: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
-	96,  // 105: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
-	96,  // 106: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
-	96,  // 107: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
-	96,  // 108: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
-	96,  // 109: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
-	99,  // 110: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
-	256, // 111: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
-	100, // 112: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
-	138, // 113: flow.v1.MovedActor.visits:type_name -> flow.v1.Visit
-	97,  // 114: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
-	98,  // 115: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
-	101, // 116: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
-	104, // 117: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
-	107, // 118: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
-	110, // 119: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
-	109, // 120: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 121: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
-	113, // 122: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
-	109, // 123: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
-	14,  // 124: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
-	112, // 125: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
-	116, // 126: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
-	113, // 127: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
-	112, // 128: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
-	241, // 129: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
-	34,  // 130: flow.v1.RemoveSocket.renamed_to:type_name -> flow.v1.Binding
-	125, // 131: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
-	128, // 132: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
-	29,  // 133: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
-	66,  // 134: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
-	37,  // 135: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
-	128, // 136: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
-	133, // 137: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
-	140, // 138: flow.v1.ChangeVisits.actors:type_name -> flow.v1.ActorVisits
-	138, // 139: flow.v1.ActorVisits.visits:type_name -> flow.v1.Visit
-	282, // 140: flow.v1.VisitsChanged.actors:type_name -> flow.v1.VisitsChanged.Outcome
-	144, // 141: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
-	143, // 142: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
-	208, // 143: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
-	147, // 144: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
-	150, // 145: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
-	152, // 146: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
-	152, // 147: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
-	153, // 148: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
-	154, // 149: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
-	151, // 150: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
-	156, // 151: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
-	20,  // 152: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
-	156, // 153: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
-	20,  // 154: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
-	208, // 155: flow.v1.PruneLimits.by:type_name -> flow.v1.By
-	164, // 156: flow.v1.Changes.requests:type_name -> flow.v1.Request
-	163, // 157: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
-	261, // 158: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
-	27,  // 159: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
-	14,  // 160: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
-	162, // 161: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
-	162, // 162: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
-	162, // 163: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
-	161, // 164: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
-	63,  // 165: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
-	162, // 166: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
-	16,  // 167: flow.v1.AskReply.error:type_name -> flow.v1.Failure
-	7,   // 168: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
-	14,  // 169: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
-	26,  // 170: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
-	16,  // 171: flow.v1.Request.rejected:type_name -> flow.v1.Failure
-	29,  // 172: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
-	22,  // 173: flow.v1.SendCall.step:type_name -> flow.v1.Step
-	285, // 174: flow.v1.SendCall.code:type_name -> flow.v1.Code
-	174, // 175: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
-	8,   // 176: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
-	0,   // 177: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
-	16,  // 178: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
-	167, // 179: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
-	164, // 180: flow.v1.Turn.requests:type_name -> flow.v1.Request
-	63,  // 181: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
-	162, // 182: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
-	27,  // 183: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
-	168, // 184: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
-	168, // 185: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
-	170, // 186: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
-	284, // 187: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
-	171, // 188: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
-	21,  // 189: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
-	29,  // 190: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
-	284, // 191: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
-	175, // 192: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
-	285, // 193: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
-	176, // 194: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
-	14,  // 195: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
-	167, // 196: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
-	168, // 197: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
-	167, // 198: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
-	178, // 199: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
-	177, // 200: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
-	184, // 201: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
-	9,   // 202: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
-	182, // 203: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
-	192, // 204: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
-	208, // 205: flow.v1.BeginErasure.by:type_name -> flow.v1.By
-	198, // 206: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
-	283, // 207: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
-	286, // 208: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
-	286, // 209: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
-	198, // 210: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
-	287, // 211: flow.v1.Create.object:type_name -> flow.v1.Object
-	209, // 212: flow.v1.Create.functions:type_name -> flow.v1.Function
-	272, // 213: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
-	208, // 214: flow.v1.Create.by:type_name -> flow.v1.By
-	210, // 215: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
-	284, // 216: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
-	288, // 217: flow.v1.Function.settings:type_name -> flow.v1.Setting
-	289, // 218: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
-	290, // 219: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
-	291, // 220: flow.v1.Update.kind:type_name -> flow.v1.Kind
-	287, // 221: flow.v1.Update.object:type_name -> flow.v1.Object
-	209, // 222: flow.v1.Update.functions:type_name -> flow.v1.Function
-	272, // 223: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
-	208, // 224: flow.v1.Update.by:type_name -> flow.v1.By
-	220, // 225: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
-	291, // 226: flow.v1.Delete.kind:type_name -> flow.v1.Kind
-	208, // 227: flow.v1.Delete.by:type_name -> flow.v1.By
-	292, // 228: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
-	208, // 229: flow.v1.StoreCommit.by:type_name -> flow.v1.By
-	208, // 230: flow.v1.DropRepository.by:type_name -> flow.v1.By
-	208, // 231: flow.v1.RecordLogin.by:type_name -> flow.v1.By
-	291, // 232: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
-	260, // 233: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
-	208, // 234: flow.v1.RecordEdit.by:type_name -> flow.v1.By
-	241, // 235: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
-	218, // 236: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
-	209, // 237: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
-	219, // 238: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
-	293, // 239: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
-	293, // 240: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
-	220, // 241: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
-	208, // 242: flow.v1.Rollback.by:type_name -> flow.v1.By
-	208, // 243: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
-	226, // 244: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
-	231, // 245: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
-	208, // 246: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
-	229, // 247: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
-	230, // 248: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
-	207, // 249: flow.v1.ModelChange.create:type_name -> flow.v1.Create
-	211, // 250: flow.v1.ModelChange.update:type_name -> flow.v1.Update
-	212, // 251: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
-	233, // 252: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
-	287, // 253: flow.v1.Report.workers:type_name -> flow.v1.Object
-	271, // 254: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
-	294, // 255: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
-	271, // 256: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
-	239, // 257: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
-	295, // 258: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
-	239, // 259: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
-	10,  // 260: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
-	242, // 261: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
-	11,  // 262: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
-	241, // 263: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
-	246, // 264: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
-	247, // 265: flow.v1.Reply.changed:type_name -> flow.v1.Changed
-	249, // 266: flow.v1.Reply.completed:type_name -> flow.v1.Completed
-	250, // 267: flow.v1.Reply.call:type_name -> flow.v1.CallReply
-	244, // 268: flow.v1.Reply.replies:type_name -> flow.v1.Replies
-	245, // 269: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
-	259, // 270: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
-	119, // 271: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
-	276, // 272: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
-	141, // 273: flow.v1.Reply.visits:type_name -> flow.v1.VisitsChanged
-	243, // 274: flow.v1.Replies.replies:type_name -> flow.v1.Reply
-	0,   // 275: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
-	248, // 276: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
-	287, // 277: flow.v1.Changed.object:type_name -> flow.v1.Object
-	248, // 278: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
-	287, // 279: flow.v1.Changed.objects:type_name -> flow.v1.Object
-	0,   // 280: flow.v1.Completed.state:type_name -> flow.v1.CallState
-	18,  // 281: flow.v1.CallReply.call:type_name -> flow.v1.Call
-	182, // 282: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
-	185, // 283: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
-	18,  // 284: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
-	14,  // 285: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
-	12,  // 286: flow.v1.Start.again:type_name -> flow.v1.Again
-	285, // 287: flow.v1.Start.code:type_name -> flow.v1.Code
-	284, // 288: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
-	169, // 289: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
-	263, // 290: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
-	21,  // 291: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
-	253, // 292: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
-	219, // 293: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
-	138, // 294: flow.v1.Start.visits:type_name -> flow.v1.Visit
-	256, // 295: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
-	257, // 296: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
-	261, // 297: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
-	13,  // 298: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
-	258, // 299: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
-	262, // 300: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
-	262, // 301: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
-	108, // 302: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
-	18,  // 303: flow.v1.Ended.call:type_name -> flow.v1.Call
-	209, // 304: flow.v1.Manifest.functions:type_name -> flow.v1.Function
-	272, // 305: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
-	271, // 306: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
-	293, // 307: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
-	274, // 308: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
-	274, // 309: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
-	275, // 310: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
-	275, // 311: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
-	275, // 312: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
-	241, // 313: flow.v1.VisitsChanged.Outcome.error:type_name -> flow.v1.ErrorInfo
-	281, // 314: flow.v1.VisitsChanged.Outcome.hooks:type_name -> flow.v1.VisitsChanged.Hook
-	315, // [315:315] is the sub-list for method output_type
-	315, // [315:315] is the sub-list for method input_type
-	315, // [315:315] is the sub-list for extension type_name
-	315, // [315:315] is the sub-list for extension extendee
-	0,   // [0:315] is the sub-list for field type_name
+	166, // 4: flow.v1.Call.resumption:type_name -> flow.v1.Resumption
+	286, // 5: flow.v1.Call.kind:type_name -> flow.v1.FunctionKind
+	26,  // 6: flow.v1.Call.policy:type_name -> flow.v1.StepPolicy
+	21,  // 7: flow.v1.Call.run_tags:type_name -> flow.v1.RunTags
+	17,  // 8: flow.v1.Call.events:type_name -> flow.v1.Event
+	0,   // 9: flow.v1.Call.state:type_name -> flow.v1.CallState
+	1,   // 10: flow.v1.Call.held:type_name -> flow.v1.Hold
+	20,  // 11: flow.v1.Call.charge:type_name -> flow.v1.Charge
+	19,  // 12: flow.v1.Call.leased_batch:type_name -> flow.v1.LeasedBatch
+	275, // 13: flow.v1.Call.progress:type_name -> flow.v1.Progress
+	16,  // 14: flow.v1.Call.last_error:type_name -> flow.v1.Failure
+	16,  // 15: flow.v1.Call.error:type_name -> flow.v1.Failure
+	14,  // 16: flow.v1.Call.arguments:type_name -> flow.v1.Arguments
+	27,  // 17: flow.v1.Call.awaits:type_name -> flow.v1.Awaited
+	47,  // 18: flow.v1.Call.rerun:type_name -> flow.v1.Rerun
+	287, // 19: flow.v1.LeasedBatch.code:type_name -> flow.v1.Code
+	26,  // 20: flow.v1.Step.policy:type_name -> flow.v1.StepPolicy
+	25,  // 21: flow.v1.Step.loop:type_name -> flow.v1.Loop
+	24,  // 22: flow.v1.Step.inherited:type_name -> flow.v1.InheritedCode
+	23,  // 23: flow.v1.Step.closure:type_name -> flow.v1.Closure
+	2,   // 24: flow.v1.Arrival.state:type_name -> flow.v1.ArrivalState
+	14,  // 25: flow.v1.Arrival.arguments:type_name -> flow.v1.Arguments
+	21,  // 26: flow.v1.Arrival.run_tags:type_name -> flow.v1.RunTags
+	31,  // 27: flow.v1.Arrival.placeholder:type_name -> flow.v1.Placeholder
+	14,  // 28: flow.v1.Enqueue.arguments:type_name -> flow.v1.Arguments
+	26,  // 29: flow.v1.Enqueue.policy:type_name -> flow.v1.StepPolicy
+	21,  // 30: flow.v1.Enqueue.run_tags:type_name -> flow.v1.RunTags
+	21,  // 31: flow.v1.Arrive.run_tags:type_name -> flow.v1.RunTags
+	0,   // 32: flow.v1.Placeholder.state:type_name -> flow.v1.CallState
+	31,  // 33: flow.v1.SendPlaceholder.placeholder:type_name -> flow.v1.Placeholder
+	120, // 34: flow.v1.ConfigureQueue.retention:type_name -> flow.v1.Retention
+	34,  // 35: flow.v1.Bind.binding:type_name -> flow.v1.Binding
+	34,  // 36: flow.v1.Bind.bound:type_name -> flow.v1.Binding
+	14,  // 37: flow.v1.Publish.arguments:type_name -> flow.v1.Arguments
+	21,  // 38: flow.v1.Publish.run_tags:type_name -> flow.v1.RunTags
+	37,  // 39: flow.v1.FanOut.publish:type_name -> flow.v1.Publish
+	39,  // 40: flow.v1.FanOut.copies:type_name -> flow.v1.Copy
+	14,  // 41: flow.v1.EditDead.arguments:type_name -> flow.v1.Arguments
+	3,   // 42: flow.v1.Part.kind:type_name -> flow.v1.PartKind
+	14,  // 43: flow.v1.Part.arguments:type_name -> flow.v1.Arguments
+	26,  // 44: flow.v1.Part.policy:type_name -> flow.v1.StepPolicy
+	44,  // 45: flow.v1.Part.evaluation:type_name -> flow.v1.Evaluation
+	45,  // 46: flow.v1.Evaluation.variables:type_name -> flow.v1.Variable
+	4,   // 47: flow.v1.Variable.source:type_name -> flow.v1.VariableSource
+	29,  // 48: flow.v1.StartWorkflow.call:type_name -> flow.v1.Enqueue
+	43,  // 49: flow.v1.StartWorkflow.parts:type_name -> flow.v1.Part
+	47,  // 50: flow.v1.StartWorkflow.rerun:type_name -> flow.v1.Rerun
+	48,  // 51: flow.v1.Rerun.from:type_name -> flow.v1.Place
+	50,  // 52: flow.v1.Ask.answer:type_name -> flow.v1.Answer
+	29,  // 53: flow.v1.Ask.call:type_name -> flow.v1.Enqueue
+	22,  // 54: flow.v1.Ask.step:type_name -> flow.v1.Step
+	50,  // 55: flow.v1.AnswerSocket.answer:type_name -> flow.v1.Answer
+	29,  // 56: flow.v1.AnswerSocket.call:type_name -> flow.v1.Enqueue
+	120, // 57: flow.v1.CopyAnswer.retention:type_name -> flow.v1.Retention
+	169, // 58: flow.v1.CopyAnswer.input:type_name -> flow.v1.TurnInput
+	29,  // 59: flow.v1.CopyAnswer.call:type_name -> flow.v1.Enqueue
+	250, // 60: flow.v1.BackfillShard.copy:type_name -> flow.v1.Deliveries
+	29,  // 61: flow.v1.BeginStep.call:type_name -> flow.v1.Enqueue
+	22,  // 62: flow.v1.BeginStep.step:type_name -> flow.v1.Step
+	287, // 63: flow.v1.BeginStep.code:type_name -> flow.v1.Code
+	22,  // 64: flow.v1.EndedStep.step:type_name -> flow.v1.Step
+	0,   // 65: flow.v1.EndedStep.state:type_name -> flow.v1.CallState
+	16,  // 66: flow.v1.EndedStep.error:type_name -> flow.v1.Failure
+	46,  // 67: flow.v1.EndedStep.next:type_name -> flow.v1.StartWorkflow
+	62,  // 68: flow.v1.EndedStep.metrics:type_name -> flow.v1.ChildMetrics
+	14,  // 69: flow.v1.EnqueueBatch.arguments:type_name -> flow.v1.Arguments
+	26,  // 70: flow.v1.EnqueueBatch.policy:type_name -> flow.v1.StepPolicy
+	21,  // 71: flow.v1.EnqueueBatch.run_tags:type_name -> flow.v1.RunTags
+	133, // 72: flow.v1.EnqueueLane.items:type_name -> flow.v1.Parcel
+	5,   // 73: flow.v1.Grant.kind:type_name -> flow.v1.SlotKind
+	72,  // 74: flow.v1.ExpireSlots.slots:type_name -> flow.v1.ExpiredSlot
+	6,   // 75: flow.v1.Complete.outcome:type_name -> flow.v1.Outcome
+	16,  // 76: flow.v1.Complete.failure:type_name -> flow.v1.Failure
+	15,  // 77: flow.v1.Complete.routed:type_name -> flow.v1.NamedValue
+	160, // 78: flow.v1.Complete.changes:type_name -> flow.v1.Changes
+	76,  // 79: flow.v1.Complete.snooze:type_name -> flow.v1.Snooze
+	275, // 80: flow.v1.Complete.progress:type_name -> flow.v1.Progress
+	75,  // 81: flow.v1.Complete.members:type_name -> flow.v1.MemberOutcome
+	6,   // 82: flow.v1.MemberOutcome.outcome:type_name -> flow.v1.Outcome
+	16,  // 83: flow.v1.MemberOutcome.failure:type_name -> flow.v1.Failure
+	76,  // 84: flow.v1.MemberOutcome.snooze:type_name -> flow.v1.Snooze
+	74,  // 85: flow.v1.CompleteBatch.completes:type_name -> flow.v1.Complete
+	287, // 86: flow.v1.ConfigureProcessor.code:type_name -> flow.v1.Code
+	87,  // 87: flow.v1.ConfigureProcessor.canary:type_name -> flow.v1.CanaryRoute
+	85,  // 88: flow.v1.ConfigureProcessor.routing:type_name -> flow.v1.QueueRouting
+	84,  // 89: flow.v1.ConfigureProcessor.missing_methods:type_name -> flow.v1.MissingMethod
+	220, // 90: flow.v1.ConfigureProcessor.periods:type_name -> flow.v1.ValuePeriod
+	86,  // 91: flow.v1.QueueRouting.queues:type_name -> flow.v1.QueueRoute
+	86,  // 92: flow.v1.QueueRouting.beat:type_name -> flow.v1.QueueRoute
+	287, // 93: flow.v1.CanaryRoute.code:type_name -> flow.v1.Code
+	121, // 94: flow.v1.ConfigureSocket.plugs:type_name -> flow.v1.PlugTo
+	122, // 95: flow.v1.ConfigureSocket.incoming:type_name -> flow.v1.PlugFrom
+	212, // 96: flow.v1.ConfigureSocket.parameters:type_name -> flow.v1.Parameter
+	120, // 97: flow.v1.ConfigureSocket.retention:type_name -> flow.v1.Retention
+	107, // 98: flow.v1.ConfigureSocket.schedule:type_name -> flow.v1.Schedule
+	286, // 99: flow.v1.ConfigureSocket.kind:type_name -> flow.v1.FunctionKind
+	135, // 100: flow.v1.ConfigureSocket.keys:type_name -> flow.v1.KeyRules
+	93,  // 101: flow.v1.ConfigureSocket.route:type_name -> flow.v1.Route
+	92,  // 102: flow.v1.ConfigureSocket.topics:type_name -> flow.v1.TopicHome
+	34,  // 103: flow.v1.ConfigureSocket.renamed_to:type_name -> flow.v1.Binding
+	135, // 104: flow.v1.Route.key:type_name -> flow.v1.KeyRules
+	93,  // 105: flow.v1.ConfigureClass.route:type_name -> flow.v1.Route
+	96,  // 106: flow.v1.MoveActors.actors:type_name -> flow.v1.MovedActor
+	96,  // 107: flow.v1.MoveActors.busy:type_name -> flow.v1.MovedActor
+	96,  // 108: flow.v1.MoveActors.released:type_name -> flow.v1.MovedActor
+	96,  // 109: flow.v1.MoveActors.invited:type_name -> flow.v1.MovedActor
+	96,  // 110: flow.v1.MoveActors.recalled:type_name -> flow.v1.MovedActor
+	99,  // 111: flow.v1.MoveActors.freed:type_name -> flow.v1.FreedPermit
+	258, // 112: flow.v1.MovedActor.data:type_name -> flow.v1.ActorData
+	100, // 113: flow.v1.MovedActor.feed:type_name -> flow.v1.MovedFeed
+	138, // 114: flow.v1.MovedActor.visits:type_name -> flow.v1.Visit
+	97,  // 115: flow.v1.MovedActor.key:type_name -> flow.v1.MovedKey
+	98,  // 116: flow.v1.MovedKey.running:type_name -> flow.v1.LeftCalls
+	101, // 117: flow.v1.MovedFeed.stay:type_name -> flow.v1.Stay
+	104, // 118: flow.v1.FindCycle.path:type_name -> flow.v1.Waiter
+	107, // 119: flow.v1.ScheduleState.schedule:type_name -> flow.v1.Schedule
+	110, // 120: flow.v1.ScheduleState.leaps:type_name -> flow.v1.Leap
+	109, // 121: flow.v1.ScheduleState.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 122: flow.v1.FireSchedule.arguments:type_name -> flow.v1.Arguments
+	113, // 123: flow.v1.NamedSchedule.call:type_name -> flow.v1.TickCall
+	109, // 124: flow.v1.NamedSchedule.forgotten:type_name -> flow.v1.TickPeriod
+	14,  // 125: flow.v1.TickCall.arguments:type_name -> flow.v1.Arguments
+	112, // 126: flow.v1.ChangeSchedule.set:type_name -> flow.v1.NamedSchedule
+	116, // 127: flow.v1.FireSchedules.ticks:type_name -> flow.v1.NamedTick
+	113, // 128: flow.v1.Backfill.call:type_name -> flow.v1.TickCall
+	112, // 129: flow.v1.Ticked.schedule:type_name -> flow.v1.NamedSchedule
+	243, // 130: flow.v1.Ticked.stopped:type_name -> flow.v1.ErrorInfo
+	34,  // 131: flow.v1.RemoveSocket.renamed_to:type_name -> flow.v1.Binding
+	125, // 132: flow.v1.MoveSink.moves:type_name -> flow.v1.SinkMove
+	128, // 133: flow.v1.Ingest.items:type_name -> flow.v1.IngestItem
+	29,  // 134: flow.v1.IngestItem.call:type_name -> flow.v1.Enqueue
+	66,  // 135: flow.v1.IngestItem.batch:type_name -> flow.v1.EnqueueBatch
+	37,  // 136: flow.v1.IngestItem.publish:type_name -> flow.v1.Publish
+	128, // 137: flow.v1.ForwardIngested.items:type_name -> flow.v1.IngestItem
+	133, // 138: flow.v1.Deliver.more:type_name -> flow.v1.Parcel
+	140, // 139: flow.v1.ChangeVisits.actors:type_name -> flow.v1.ActorVisits
+	138, // 140: flow.v1.ActorVisits.visits:type_name -> flow.v1.Visit
+	284, // 141: flow.v1.VisitsChanged.actors:type_name -> flow.v1.VisitsChanged.Outcome
+	144, // 142: flow.v1.DeclaredIndex.loader:type_name -> flow.v1.IndexLoader
+	143, // 143: flow.v1.ConfigureIndexes.indexes:type_name -> flow.v1.DeclaredIndex
+	210, // 144: flow.v1.PruneIndexes.by:type_name -> flow.v1.By
+	147, // 145: flow.v1.ConfigureLimits.limits:type_name -> flow.v1.DeclaredLimit
+	150, // 146: flow.v1.ChangePlaces.changes:type_name -> flow.v1.PlaceChange
+	152, // 147: flow.v1.PlaceChange.wanted:type_name -> flow.v1.StandIn
+	152, // 148: flow.v1.PlaceChange.recounted:type_name -> flow.v1.StandIn
+	153, // 149: flow.v1.PlaceChange.cost:type_name -> flow.v1.PlaceCost
+	154, // 150: flow.v1.PlaceChange.pause:type_name -> flow.v1.PlacePause
+	151, // 151: flow.v1.PlaceChange.blocked:type_name -> flow.v1.PlaceCaller
+	156, // 152: flow.v1.StandIn.grant:type_name -> flow.v1.PlaceGrant
+	20,  // 153: flow.v1.PlaceCost.charge:type_name -> flow.v1.Charge
+	156, // 154: flow.v1.GrantPlaces.grants:type_name -> flow.v1.PlaceGrant
+	20,  // 155: flow.v1.PlaceGrant.charge:type_name -> flow.v1.Charge
+	210, // 156: flow.v1.PruneLimits.by:type_name -> flow.v1.By
+	164, // 157: flow.v1.Changes.requests:type_name -> flow.v1.Request
+	163, // 158: flow.v1.Changes.reminders:type_name -> flow.v1.Reminder
+	263, // 159: flow.v1.Changes.maps:type_name -> flow.v1.MapWrites
+	27,  // 160: flow.v1.Changes.awaits:type_name -> flow.v1.Awaited
+	14,  // 161: flow.v1.Changes.continue_as_new:type_name -> flow.v1.Arguments
+	162, // 162: flow.v1.Changes.unread:type_name -> flow.v1.JournalRef
+	162, // 163: flow.v1.Changes.orphans:type_name -> flow.v1.JournalRef
+	162, // 164: flow.v1.Changes.waits:type_name -> flow.v1.JournalRef
+	161, // 165: flow.v1.Changes.replies:type_name -> flow.v1.AskReply
+	63,  // 166: flow.v1.Changes.discarded:type_name -> flow.v1.DiscardedAnswer
+	162, // 167: flow.v1.Changes.accepted:type_name -> flow.v1.JournalRef
+	16,  // 168: flow.v1.AskReply.error:type_name -> flow.v1.Failure
+	7,   // 169: flow.v1.Request.kind:type_name -> flow.v1.RequestKind
+	14,  // 170: flow.v1.Request.arguments:type_name -> flow.v1.Arguments
+	26,  // 171: flow.v1.Request.policy:type_name -> flow.v1.StepPolicy
+	16,  // 172: flow.v1.Request.rejected:type_name -> flow.v1.Failure
+	29,  // 173: flow.v1.SendCall.call:type_name -> flow.v1.Enqueue
+	22,  // 174: flow.v1.SendCall.step:type_name -> flow.v1.Step
+	287, // 175: flow.v1.SendCall.code:type_name -> flow.v1.Code
+	176, // 176: flow.v1.SendCall.repetition:type_name -> flow.v1.Repetition
+	166, // 177: flow.v1.SendCall.resumption:type_name -> flow.v1.Resumption
+	167, // 178: flow.v1.SendCall.returned:type_name -> flow.v1.ReturnedWorkflow
+	46,  // 179: flow.v1.ReturnedWorkflow.workflow:type_name -> flow.v1.StartWorkflow
+	18,  // 180: flow.v1.ReturnedWorkflow.attempt:type_name -> flow.v1.Call
+	8,   // 181: flow.v1.TurnInput.kind:type_name -> flow.v1.InputKind
+	0,   // 182: flow.v1.TurnInput.state:type_name -> flow.v1.CallState
+	16,  // 183: flow.v1.TurnInput.error:type_name -> flow.v1.Failure
+	169, // 184: flow.v1.Turn.inputs:type_name -> flow.v1.TurnInput
+	164, // 185: flow.v1.Turn.requests:type_name -> flow.v1.Request
+	63,  // 186: flow.v1.Turn.discarded:type_name -> flow.v1.DiscardedAnswer
+	162, // 187: flow.v1.Turn.accepted:type_name -> flow.v1.JournalRef
+	27,  // 188: flow.v1.Turn.unanswered:type_name -> flow.v1.Awaited
+	170, // 189: flow.v1.TurnStart.turn:type_name -> flow.v1.Turn
+	170, // 190: flow.v1.TurnStart.history:type_name -> flow.v1.Turn
+	172, // 191: flow.v1.TurnStart.step:type_name -> flow.v1.StepStart
+	286, // 192: flow.v1.StepStart.kind:type_name -> flow.v1.FunctionKind
+	173, // 193: flow.v1.StepStart.offer:type_name -> flow.v1.TurnOffer
+	21,  // 194: flow.v1.StepStart.run_tags:type_name -> flow.v1.RunTags
+	29,  // 195: flow.v1.RerunCall.call:type_name -> flow.v1.Enqueue
+	286, // 196: flow.v1.Repetition.kind:type_name -> flow.v1.FunctionKind
+	177, // 197: flow.v1.Repetition.head:type_name -> flow.v1.CopiedHead
+	287, // 198: flow.v1.CopiedHead.code:type_name -> flow.v1.Code
+	178, // 199: flow.v1.CopiedHead.recorders:type_name -> flow.v1.CopiedRecorder
+	14,  // 200: flow.v1.CopiedEntry.arguments:type_name -> flow.v1.Arguments
+	169, // 201: flow.v1.CopiedEntry.input:type_name -> flow.v1.TurnInput
+	170, // 202: flow.v1.CopiedEntry.turn:type_name -> flow.v1.Turn
+	169, // 203: flow.v1.CopiedEntry.unread:type_name -> flow.v1.TurnInput
+	180, // 204: flow.v1.CopiedEntry.position:type_name -> flow.v1.CopiedPosition
+	179, // 205: flow.v1.JournalPiece.entries:type_name -> flow.v1.CopiedEntry
+	186, // 206: flow.v1.RepairCall.children:type_name -> flow.v1.ChildCommit
+	9,   // 207: flow.v1.RepairedCall.outcome:type_name -> flow.v1.CallRepair
+	184, // 208: flow.v1.RepairedCall.plan:type_name -> flow.v1.RewindPlan
+	194, // 209: flow.v1.BeginErasure.blanked:type_name -> flow.v1.BlankedAudit
+	210, // 210: flow.v1.BeginErasure.by:type_name -> flow.v1.By
+	200, // 211: flow.v1.Found.founder:type_name -> flow.v1.NodeInfo
+	285, // 212: flow.v1.NodeInfo.resources:type_name -> flow.v1.NodeInfo.ResourcesEntry
+	288, // 213: flow.v1.NodeInfo.external:type_name -> flow.v1.ExternalCode
+	288, // 214: flow.v1.NodeInfo.embedded:type_name -> flow.v1.ExternalCode
+	200, // 215: flow.v1.NodeUp.node:type_name -> flow.v1.NodeInfo
+	289, // 216: flow.v1.Create.object:type_name -> flow.v1.Object
+	211, // 217: flow.v1.Create.functions:type_name -> flow.v1.Function
+	274, // 218: flow.v1.Create.sockets:type_name -> flow.v1.AppSocket
+	210, // 219: flow.v1.Create.by:type_name -> flow.v1.By
+	212, // 220: flow.v1.Function.parameters:type_name -> flow.v1.Parameter
+	286, // 221: flow.v1.Function.kind:type_name -> flow.v1.FunctionKind
+	290, // 222: flow.v1.Function.settings:type_name -> flow.v1.Setting
+	291, // 223: flow.v1.Function.webhook:type_name -> flow.v1.Webhook
+	292, // 224: flow.v1.Parameter.kind:type_name -> flow.v1.ArgumentKind
+	293, // 225: flow.v1.Update.kind:type_name -> flow.v1.Kind
+	289, // 226: flow.v1.Update.object:type_name -> flow.v1.Object
+	211, // 227: flow.v1.Update.functions:type_name -> flow.v1.Function
+	274, // 228: flow.v1.Update.sockets:type_name -> flow.v1.AppSocket
+	210, // 229: flow.v1.Update.by:type_name -> flow.v1.By
+	222, // 230: flow.v1.Update.settings:type_name -> flow.v1.StagedSettings
+	293, // 231: flow.v1.Delete.kind:type_name -> flow.v1.Kind
+	210, // 232: flow.v1.Delete.by:type_name -> flow.v1.By
+	294, // 233: flow.v1.StoreCommit.commit:type_name -> flow.v1.StoredCommit
+	210, // 234: flow.v1.StoreCommit.by:type_name -> flow.v1.By
+	210, // 235: flow.v1.DropRepository.by:type_name -> flow.v1.By
+	210, // 236: flow.v1.RecordLogin.by:type_name -> flow.v1.By
+	293, // 237: flow.v1.RecordEdit.kind:type_name -> flow.v1.Kind
+	262, // 238: flow.v1.RecordEdit.imported:type_name -> flow.v1.ImportCounts
+	210, // 239: flow.v1.RecordEdit.by:type_name -> flow.v1.By
+	243, // 240: flow.v1.ReviewManifest.refusal:type_name -> flow.v1.ErrorInfo
+	220, // 241: flow.v1.ReviewManifest.periods:type_name -> flow.v1.ValuePeriod
+	211, // 242: flow.v1.ValuePeriod.declared:type_name -> flow.v1.Function
+	221, // 243: flow.v1.ValuePeriod.changes:type_name -> flow.v1.ValueChange
+	295, // 244: flow.v1.StagedSettings.before:type_name -> flow.v1.Socket
+	295, // 245: flow.v1.StagedSettings.after:type_name -> flow.v1.Socket
+	222, // 246: flow.v1.Rollback.settings:type_name -> flow.v1.StagedSettings
+	210, // 247: flow.v1.Rollback.by:type_name -> flow.v1.By
+	210, // 248: flow.v1.ExpectSocket.by:type_name -> flow.v1.By
+	228, // 249: flow.v1.SetTargets.targets:type_name -> flow.v1.SlotTarget
+	233, // 250: flow.v1.ApplyChanges.changes:type_name -> flow.v1.ModelChange
+	210, // 251: flow.v1.ApplyChanges.by:type_name -> flow.v1.By
+	231, // 252: flow.v1.PlaceSockets.places:type_name -> flow.v1.SocketPlace
+	232, // 253: flow.v1.SocketPlace.at:type_name -> flow.v1.Point
+	209, // 254: flow.v1.ModelChange.create:type_name -> flow.v1.Create
+	213, // 255: flow.v1.ModelChange.update:type_name -> flow.v1.Update
+	214, // 256: flow.v1.ModelChange.delete:type_name -> flow.v1.Delete
+	235, // 257: flow.v1.Report.deployments:type_name -> flow.v1.DeploymentReport
+	289, // 258: flow.v1.Report.workers:type_name -> flow.v1.Object
+	273, // 259: flow.v1.Report.version_manifest:type_name -> flow.v1.Manifest
+	296, // 260: flow.v1.Report.build_problems:type_name -> flow.v1.BuildProblem
+	273, // 261: flow.v1.DeploymentReport.manifest:type_name -> flow.v1.Manifest
+	241, // 262: flow.v1.PlaceGroup.replicas:type_name -> flow.v1.Replica
+	297, // 263: flow.v1.RecordBackup.status:type_name -> flow.v1.BackupStatus
+	241, // 264: flow.v1.GroupPlacement.replicas:type_name -> flow.v1.Replica
+	10,  // 265: flow.v1.ErrorInfo.kind:type_name -> flow.v1.ErrorKind
+	244, // 266: flow.v1.ErrorInfo.location:type_name -> flow.v1.Location
+	11,  // 267: flow.v1.ErrorInfo.code:type_name -> flow.v1.ErrorCode
+	243, // 268: flow.v1.Reply.error:type_name -> flow.v1.ErrorInfo
+	248, // 269: flow.v1.Reply.enqueued:type_name -> flow.v1.Enqueued
+	249, // 270: flow.v1.Reply.changed:type_name -> flow.v1.Changed
+	251, // 271: flow.v1.Reply.completed:type_name -> flow.v1.Completed
+	252, // 272: flow.v1.Reply.call:type_name -> flow.v1.CallReply
+	246, // 273: flow.v1.Reply.replies:type_name -> flow.v1.Replies
+	247, // 274: flow.v1.Reply.chunk_put:type_name -> flow.v1.ChunkPut
+	261, // 275: flow.v1.Reply.imported:type_name -> flow.v1.ImportResults
+	119, // 276: flow.v1.Reply.ticked:type_name -> flow.v1.Ticked
+	278, // 277: flow.v1.Reply.blobs:type_name -> flow.v1.BlobRecords
+	141, // 278: flow.v1.Reply.visits:type_name -> flow.v1.VisitsChanged
+	245, // 279: flow.v1.Replies.replies:type_name -> flow.v1.Reply
+	0,   // 280: flow.v1.Enqueued.state:type_name -> flow.v1.CallState
+	250, // 281: flow.v1.Enqueued.copies:type_name -> flow.v1.Deliveries
+	289, // 282: flow.v1.Changed.object:type_name -> flow.v1.Object
+	250, // 283: flow.v1.Changed.deliveries:type_name -> flow.v1.Deliveries
+	289, // 284: flow.v1.Changed.objects:type_name -> flow.v1.Object
+	0,   // 285: flow.v1.Completed.state:type_name -> flow.v1.CallState
+	18,  // 286: flow.v1.CallReply.call:type_name -> flow.v1.Call
+	184, // 287: flow.v1.CallReply.rewind:type_name -> flow.v1.RewindPlan
+	187, // 288: flow.v1.CallReply.repair:type_name -> flow.v1.RepairedCall
+	18,  // 289: flow.v1.DeadLetter.call:type_name -> flow.v1.Call
+	14,  // 290: flow.v1.Start.arguments:type_name -> flow.v1.Arguments
+	12,  // 291: flow.v1.Start.again:type_name -> flow.v1.Again
+	287, // 292: flow.v1.Start.code:type_name -> flow.v1.Code
+	286, // 293: flow.v1.Start.kind:type_name -> flow.v1.FunctionKind
+	171, // 294: flow.v1.Start.turn:type_name -> flow.v1.TurnStart
+	265, // 295: flow.v1.Start.maps:type_name -> flow.v1.MapInfo
+	21,  // 296: flow.v1.Start.run_tags:type_name -> flow.v1.RunTags
+	255, // 297: flow.v1.Start.spacings:type_name -> flow.v1.Spacing
+	221, // 298: flow.v1.Start.changes:type_name -> flow.v1.ValueChange
+	138, // 299: flow.v1.Start.visits:type_name -> flow.v1.Visit
+	258, // 300: flow.v1.ImportActors.actors:type_name -> flow.v1.ActorData
+	259, // 301: flow.v1.ActorData.reminders:type_name -> flow.v1.DueReminder
+	263, // 302: flow.v1.ActorData.maps:type_name -> flow.v1.MapWrites
+	13,  // 303: flow.v1.ImportResult.outcome:type_name -> flow.v1.ImportOutcome
+	260, // 304: flow.v1.ImportResults.results:type_name -> flow.v1.ImportResult
+	264, // 305: flow.v1.MapWrites.entries:type_name -> flow.v1.MapEntry
+	264, // 306: flow.v1.MapPage.entries:type_name -> flow.v1.MapEntry
+	108, // 307: flow.v1.Scheduled.state:type_name -> flow.v1.ScheduleState
+	18,  // 308: flow.v1.Ended.call:type_name -> flow.v1.Call
+	211, // 309: flow.v1.Manifest.functions:type_name -> flow.v1.Function
+	274, // 310: flow.v1.Manifest.sockets:type_name -> flow.v1.AppSocket
+	273, // 311: flow.v1.Manifest.undeclared:type_name -> flow.v1.Manifest
+	295, // 312: flow.v1.AppSocket.socket:type_name -> flow.v1.Socket
+	276, // 313: flow.v1.BlobRecord.sealed:type_name -> flow.v1.BlobPlacement
+	276, // 314: flow.v1.BlobRecord.pending:type_name -> flow.v1.BlobPlacement
+	277, // 315: flow.v1.BlobRecords.records:type_name -> flow.v1.BlobRecord
+	277, // 316: flow.v1.PutBlobs.blobs:type_name -> flow.v1.BlobRecord
+	277, // 317: flow.v1.SealBlobs.blobs:type_name -> flow.v1.BlobRecord
+	243, // 318: flow.v1.VisitsChanged.Outcome.error:type_name -> flow.v1.ErrorInfo
+	283, // 319: flow.v1.VisitsChanged.Outcome.hooks:type_name -> flow.v1.VisitsChanged.Hook
+	320, // [320:320] is the sub-list for method output_type
+	320, // [320:320] is the sub-list for method input_type
+	320, // [320:320] is the sub-list for extension type_name
+	320, // [320:320] is the sub-list for extension extendee
+	0,   // [0:320] is the sub-list for field type_name
 }
 
 func init() { file_messages_commands_proto_init() }
@@ -28361,12 +28549,12 @@ func file_messages_commands_proto_init() {
 	file_messages_commands_proto_msgTypes[146].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[150].OneofWrappers = []any{}
 	file_messages_commands_proto_msgTypes[151].OneofWrappers = []any{}
-	file_messages_commands_proto_msgTypes[217].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[219].OneofWrappers = []any{
 		(*ModelChange_Create)(nil),
 		(*ModelChange_Update)(nil),
 		(*ModelChange_Delete)(nil),
 	}
-	file_messages_commands_proto_msgTypes[229].OneofWrappers = []any{
+	file_messages_commands_proto_msgTypes[231].OneofWrappers = []any{
 		(*Reply_Enqueued)(nil),
 		(*Reply_Changed)(nil),
 		(*Reply_Completed)(nil),
@@ -28385,7 +28573,7 @@ func file_messages_commands_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_messages_commands_proto_rawDesc), len(file_messages_commands_proto_rawDesc)),
 			NumEnums:      14,
-			NumMessages:   270,
+			NumMessages:   272,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

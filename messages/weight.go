@@ -50,6 +50,9 @@ func (c *Call) Weight() int {
 	if len(c.Batch) > 0 || c.BatchLimit != 0 || c.LeasedBatch != nil {
 		n += 6*field + len(c.Batch) + proto.Size(c.LeasedBatch)
 	}
+	if c.Resumption != nil {
+		n += field + proto.Size(c.Resumption)
+	}
 	if c.LastError != nil {
 		n += field + proto.Size(c.LastError)
 	}

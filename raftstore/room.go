@@ -1,7 +1,6 @@
 package raftstore
 
 import (
-	"slices"
 	"sync"
 	"time"
 
@@ -57,11 +56,6 @@ func (g *Group) cramped() []string {
 
 // FullVoters returns the names of the voters whose disks are full, if the live others are no quorum.
 func (g *Group) FullVoters() []string { return cramped(g.standings(false)) }
-
-// HasShortVoter reports whether the disk of any live voter is full or at its reserve.
-func (g *Group) HasShortVoter() bool {
-	return slices.ContainsFunc(g.standings(true), func(v standing) bool { return v.lives && v.short })
-}
 
 // lacksSpace returns the names of the nodes whose disks prevent a command.
 func (g *Group) lacksSpace(c messages.Command) []string {

@@ -194,14 +194,19 @@ func (m *Membership) UpdateMeta(node *messages.NodeInfo, networkID string) error
 	node = proto.CloneOf(node)
 	node.GossipAddress = m.Address()
 	return m.tell(func(g *messages.Gossip) {
-		node.DiskFull, node.DiskStalled = g.Node.GetDiskFull(), g.Node.GetDiskStalled()
+		node.DiskFull, node.DiskLow, node.DiskStalled = g.Node.GetDiskFull(), g.Node.GetDiskLow(), g.Node.GetDiskStalled()
 		g.Node, g.NetworkId, g.Vote = node, networkID, ""
 	})
 }
 
+// Disk is the condition of a disk, as in messages.NodeInfo.
+type Disk struct{ Full, Low, Stalled bool }
+
 // SetDisk announces the condition of this node's disk. UpdateMeta does not change it.
-func (m *Membership) SetDisk(full, stalled bool) error {
-	return m.tell(func(g *messages.Gossip) { g.Node.DiskFull, g.Node.DiskStalled = full, stalled })
+func (m *Membership) SetDisk(d Disk) error {
+	return m.tell(func(g *messages.Gossip) {
+		g.Node.DiskFull, g.Node.DiskLow, g.Node.DiskStalled = d.Full, d.Low, d.Stalled
+	})
 }
 
 // SetName tells what this node is called.

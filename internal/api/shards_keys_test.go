@@ -1,11 +1,9 @@
 package api_test
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/shard"
@@ -91,59 +89,5 @@ func TestAHeldBackKeyIsListedExplainedAndEditedWhereItIs(t *testing.T) {
 	s.expect("Mailboxes/List", `{"socket": "shop.echo"}`, 200, `"rate":"1000/s"`)
 	if calls := s.callsOf("shop.echo", ""); len(calls) != 2 || slices.ContainsFunc(calls, func(c *messages.CallInfo) bool { return c.State != "finished" }) {
 		t.Errorf("got the calls %v, want two finished ones", calls)
-	}
-}
-
-// returnTree makes shop.echo return a workflow whose second step fails. It returns the count of the first step's calls.
-func (s shardedShop) returnTree() *atomic.Int32 {
-	runs := new(atomic.Int32)
-	s.Finish = func(start *messages.Start, done *messages.Complete) {
-		switch start.Function {
-		case "ledger":
-			runs.Add(1)
-		case "echo":
-			returned, err := s.API.Tree(context.Background(), messages.CallIDFrom(start.Call), []byte(`{"pipeline": [{"run": "shop.ledger", "args": [1]}, "shop.fails"]}`), nil)
-			if err != nil {
-				s.T.Error(err)
-			}
-			command, _ := messages.NewCommand(returned) // it has been checked
-			done.Workflow = command.Body
-		}
-	}
-	return runs
-}
-
-func TestARerunReusesTheWorkflowThatARelayedStepHasReturned(t *testing.T) {
-	letHomeOwnKeys(t)
-	for _, owner := range []messages.GroupID{1, 2, 3} { // the workflow is in only one of them
-		s := newShardedShop(t, 3)
-		s.spreadByKey()
-		runs := s.returnTree()
-		s.Grant("shop", 1)
-		failed := s.runTree("a", fmt.Sprintf(`{"run": "shop.echo", "args": [%q], "input": false}`, actorAt(owner)))
-		again := s.expect("Workflows/Rerun", fmt.Sprintf(`{"id": %q, "key": "b"}`, failed.Id), 200)["id"]
-		s.expect("Tasks/Result", fmt.Sprintf(`{"id": %q}`, again), 200, "ValueError")
-		if n := runs.Load(); n != 1 {
-			t.Errorf("with a key in partition %d, the finished step ran %d times", owner, n)
-		}
-	}
-}
-
-func TestAReturnedWorkflowIsRerunInsteadOfRedrivenAfterItsKeyHasMoved(t *testing.T) {
-	s := newShardedShop(t, 1)
-	s.spreadByKey()
-	runs := s.returnTree()
-	s.Grant("shop", 1)
-	id := s.submitFor(actorAt(2), "a")
-	workflow := s.expect("Tasks/Result", fmt.Sprintf(`{"id": %q}`, id), 200, "ValueError")["workflow"]
-	s.raise()
-	s.Grant("shop", 1)
-	if _, _, text := s.Post("Tasks/RedriveDead", fmt.Sprintf(`{"ids": [%q]}`, id)); !strings.Contains(text, "the key has moved to another shard") {
-		t.Errorf("got %s, want a refusal", text)
-	}
-	again := s.expect("Workflows/Rerun", fmt.Sprintf(`{"id": %q, "key": "b"}`, workflow), 200)["id"]
-	s.expect("Tasks/Result", fmt.Sprintf(`{"id": %q}`, again), 200, "ValueError")
-	if n := runs.Load(); n != 1 {
-		t.Errorf("the finished step ran %d times", n)
 	}
 }

@@ -80,7 +80,8 @@ func (s *Service) storedOrNil(ctx context.Context, id messages.CallID) (*message
 	return call, err
 }
 
-// addRelayed adds what only its leader knows to a relayed call: progress, items, artifacts and awaited events.
+// addRelayed adds what only its leader knows to a relayed call: progress, items, artifacts, awaited events and the
+// workflow that it has returned.
 func (s *Service) addRelayed(ctx context.Context, info *messages.CallInfo, m *messages.GetCallRequest) {
 	id, _ := messages.ParseCallID(info.Id)
 	leader, err := messages.ParseCallID(info.Leader)
@@ -98,6 +99,7 @@ func (s *Service) addRelayed(ctx context.Context, info *messages.CallInfo, m *me
 		s.addProgress(ctx, leader, running)
 	}
 	info.Progress, info.Awaits, info.Items, info.Artifacts = running.Progress, running.Awaits, running.Items, running.Artifacts
+	info.Workflow = running.Workflow
 }
 
 // explainRelayed returns the explanation of a relayed call's leader, or nil if the call is not relayed or its leader

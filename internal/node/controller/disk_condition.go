@@ -10,11 +10,11 @@ import (
 
 // DiskCondition is the state of this node's disk.
 type DiskCondition struct {
-	Full, stalled atomic.Bool
-	Changed       chan struct{}
+	Full, low, stalled atomic.Bool
+	Changed            chan struct{}
 }
 
-// DiskReporter gossips whether the disk is full or stalled.
+// DiskReporter gossips whether the disk is full, low on space or stalled.
 type DiskReporter struct {
 	Gossip *gossip.Membership
 	Disk   *DiskCondition
@@ -29,7 +29,7 @@ func (r *DiskReporter) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		if err := r.Gossip.SetDisk(r.Disk.Full.Load(), r.Disk.stalled.Load()); err != nil {
+		if err := r.Gossip.SetDisk(gossip.Disk{Full: r.Disk.Full.Load(), Low: r.Disk.low.Load(), Stalled: r.Disk.stalled.Load()}); err != nil {
 			r.Log.Warn("cannot gossip the condition of the disk", "error", err)
 		}
 	}

@@ -3,6 +3,7 @@ package controller
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/raftstore"
 )
 
 const (
@@ -44,7 +46,7 @@ func (w *SpaceWatcher) Run(ctx context.Context) {
 				retryAt = time.Now().Add(ballastRetry)
 			}
 		}
-		if w.Disk.Full.Swap(full) != full {
+		if wasFull, wasLow := w.Disk.Full.Swap(full), w.Disk.low.Swap(space.IsLow()); wasFull != full || wasLow != space.IsLow() {
 			wake.Up(w.Disk.Changed)
 		}
 		for _, rep := range w.Replicas.All() {
@@ -102,7 +104,7 @@ func (w *SpaceWatcher) updateLowSpace(ctx context.Context, rep *replica.Replica)
 		on, supported = partition.LowSpace(view, rep.ID())
 		return nil
 	})
-	if !supported || !rep.IsLeader() || rep.HasShortVoter() == on {
+	if !supported || !rep.IsLeader() || w.hasLowReplica(rep) == on {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
@@ -114,4 +116,12 @@ func (w *SpaceWatcher) updateLowSpace(ctx context.Context, rep *replica.Replica)
 	if err != nil {
 		w.Log.Debug("cannot record whether disk space is low", "group", rep.ID().Name(), "error", err)
 	}
+}
+
+// hasLowReplica reports whether a live server that stores a partition is low on space.
+func (w *SpaceWatcher) hasLowReplica(rep *replica.Replica) bool {
+	return w.Disk.low.Load() || slices.ContainsFunc(w.Gossip.Members(), func(server gossip.Member) bool {
+		isServer := func(m raftstore.Member) bool { return string(m.Node) == server.Info.GetId() }
+		return server.Alive && server.Info.GetDiskLow() && slices.ContainsFunc(rep.Members(), isServer)
+	})
 }

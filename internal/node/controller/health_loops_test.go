@@ -116,7 +116,7 @@ func TestServerReportsATakenNameOnlyWhileItIsKeptOut(t *testing.T) {
 		b.expect(0, "the name c is taken")
 		c.expect(0) // the network chooses another name
 		a.do(messages.Meta, &messages.NodeDown{Node: a.Info.Id, Boot: 1})
-		a.must(a.Gossip.SetDisk(true, false))
+		a.must(a.Gossip.SetDisk(gossip.Disk{Full: true}))
 		a.expect(time.Second, "the name c is taken")
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/elasticcode/flow/actors"
 	"github.com/elasticcode/flow/actors/agent"
 	"github.com/elasticcode/flow/actors/agent/environments"
+	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/internal/conc/wake"
 	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/formation"
@@ -161,7 +162,7 @@ func TestStatusNamesMismatchedBlockedAndDoubtingServers(t *testing.T) {
 				return json.Marshal(raftstore.LogReport{InDoubt: true, Missing: []messages.NodeID{"y", "x"}})
 			})
 		}
-		a.must(a.Gossip.SetDisk(false, true))
+		a.must(a.Gossip.SetDisk(gossip.Disk{Stalled: true}))
 		a.Replicas.Get(1).SetMismatched([]messages.NodeID{b.Self.Node})
 		a.must(a.Replicas.Get(1).Demote(a.t.Context(), c.Self.Node, rep.Incarnation()))
 		info := a.networkInfo()

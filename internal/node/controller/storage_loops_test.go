@@ -15,14 +15,17 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/elasticcode/flow/cluster/gossip"
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/node/codestore"
 	"github.com/elasticcode/flow/internal/node/controller"
 	"github.com/elasticcode/flow/internal/node/diskwatch"
 	"github.com/elasticcode/flow/internal/node/snapshots"
 	"github.com/elasticcode/flow/internal/node/status"
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
 	"github.com/elasticcode/flow/internal/state/model/erasures"
+	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/erasure"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/raftstore"
@@ -286,6 +289,44 @@ func TestFullDiskHoldsCallsAndReleasesTheBallast(t *testing.T) {
 		step(200, "full false, hold false, ballast 100", "disk_hold_ended")
 		a.equal("intervals", []time.Duration{a.Place.Space.Interval(399), a.Place.Space.Interval(400), diskwatch.OpenSpace(dir, 100, 0).Interval(0)}, "[50ms 1s 1s]")
 	})
+}
+
+func TestMovesWaitBeforeADiskReachesItsReserve(t *testing.T) {
+	withServers(t, 1, func(a *virtualServer, _ []*virtualServer) {
+		a.Place.Space = diskwatch.OpenSpace(a.Place.Path, 100, 1000)
+		a.run(&controller.DiskReporter{Gossip: a.Gossip, Disk: a.condition, Log: a.Log})
+		a.run(&controller.SpaceWatcher{Place: a.Place, Boundary: a.boundary, Replicas: a.Replicas, Gossip: a.Gossip, Disk: a.condition, Log: a.Log})
+		for _, c := range []struct {
+			free  uint64
+			waits bool
+		}{{200, false}, {199, true}, {224, true}, {225, false}} {
+			a.disk.free.Store(c.free)
+			a.expect(3 * time.Second)
+			a.equal(fmt.Sprintf("moves wait with %d bytes free", c.free), a.movesWait(), c.waits)
+		}
+	})
+}
+
+func TestMovesWaitForTheDiskOfAFollower(t *testing.T) {
+	withServers(t, 3, func(a *virtualServer, others []*virtualServer) {
+		a.share(others)
+		a.Place.Space = diskwatch.OpenSpace(a.Place.Path, 100, 1000)
+		a.disk.free.Store(1000)
+		a.run(&controller.SpaceWatcher{Place: a.Place, Boundary: a.boundary, Replicas: a.Replicas, Gossip: a.Gossip, Disk: a.condition, Log: a.Log})
+		for _, isLow := range []bool{true, false} {
+			a.must(others[0].Gossip.SetDisk(gossip.Disk{Low: isLow}))
+			a.expect(3 * time.Second)
+			a.equal("moves wait", a.movesWait(), isLow)
+		}
+	})
+}
+
+func (s *virtualServer) movesWait() (waits bool) {
+	s.must(s.Replicas.Get(1).View(func(view kv.View, _ uint64) error {
+		waits, _ = partition.LowSpace(view, 1)
+		return nil
+	}))
+	return waits
 }
 
 func TestSpaceIsReclaimedBelowTwiceTheReserve(t *testing.T) {

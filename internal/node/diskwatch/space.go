@@ -18,6 +18,7 @@ type Space struct {
 	ballast  string
 	reserve  uint64
 	full     bool
+	low      bool
 	released bool // the ballast is an empty file, which records this across restarts
 }
 
@@ -42,8 +43,17 @@ func (s *Space) Check(free uint64) (full bool) {
 		needed = s.reserve
 	}
 	s.full = free < needed
+	margin := 2 * s.reserve
+	if s.low {
+		margin += s.reserve / 4
+	}
+	s.low = s.full || free < margin
 	return s.full
 }
+
+// IsLow reports whether moves to this disk must wait, as of the last Check. They wait below twice the reserve,
+// because their senders learn of it late, and compactions need more space afterwards.
+func (s *Space) IsLow() bool { return s.low }
 
 // Interval returns the time until the next Check. Results can use half a reserve within a second.
 func (s *Space) Interval(free uint64) time.Duration {

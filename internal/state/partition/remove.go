@@ -24,6 +24,11 @@ import (
 // Removing a socket that is not there does nothing, so that it can be repeated.
 func removeSocket(ctx *apply.Context, r *messages.RemoveSocket) *messages.Reply {
 	k, ok := ctx.Socket(r.Socket)
+	if ok && k.Config.Drained && r.Force {
+		k.SetDrained(false)
+		k.SaveConfig(ctx.Tx)
+		return &messages.Reply{}
+	}
 	if !ok || k.Stage >= socket.Forced {
 		return ctx.Unchanged(&messages.Reply{})
 	}
@@ -95,6 +100,9 @@ func removeEmpty(ctx *apply.Context) (again bool) {
 func removeIfEmpty(ctx *apply.Context, k *socket.Socket) {
 	if k.Stage != socket.Draining && k.Stage != socket.Forced || !k.Empty() {
 		return
+	}
+	if k.Stage == socket.Draining && k.Config.Route != nil && ctx.Partition.Level >= messages.Level080 {
+		k.SetDrained(true)
 	}
 	k.Stage = socket.Removed
 	if k.Config.Ratelimit != "" && ctx.Partition.Level >= messages.LevelRateCleanup {

@@ -17,14 +17,14 @@ type relayRule string
 const (
 	carried  relayRule = "the leader has the follower's value"
 	own      relayRule = "each call has its own, or the leader's shard derives it again"
-	later    relayRule = "a call is relayed before it has this field"
+	later    relayRule = "a call is relayed before it has this field, except by calls.RelayReturned"
 	excluded relayRule = "a call with this field is not relayed"
 )
 
 // relayRules classifies the fields of Call. If a sender sets a new field, sendLeader must carry it.
 var relayRules = map[relayRule]string{
 	carried: "socket name owner size tracking parent taskparent flowparent trace step replaces hops priority policy tags run_tags arguments mailbox_key " +
-		"plug routing_key tick catch_up",
+		"plug routing_key tick catch_up resumption",
 	own: `id received seq content relay_of asked blocking kind not_before deadline_at scope shares_deadline hides_tags keyed_by_run_tags
 		lastupdated events state large held leader waiting cause awaits input max_retries written batch_limit`,
 	later: `paused permit retry_at ticket group needed_version unprepared_on shared_limit limit_key limit_queue started session slot commit node
@@ -36,8 +36,8 @@ var relayRules = map[relayRule]string{
 }
 
 // comparedElsewhere lists the carried fields that the calls of this test lack. relays.txt has hops, and twins compare
-// the origins in their exports.
-var comparedElsewhere = []protoreflect.Name{"hops", "plug", "routing_key", "catch_up"}
+// the origins in their exports. The API's tests of reruns with shards have resumption.
+var comparedElsewhere = []protoreflect.Name{"hops", "plug", "routing_key", "catch_up", "resumption"}
 
 func TestEachFieldOfACallDeclaresWhetherARelayCarriesIt(t *testing.T) {
 	fields := new(messages.Call).ProtoReflect().Descriptor().Fields()

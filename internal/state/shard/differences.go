@@ -26,8 +26,6 @@ var Differences = []Difference{
 		Text: "If you reuse a key for another actor, mailbox key or socket, it can create a second call instead of failing."},
 	{Name: "moving keys", Subject: "A mailbox key that [moves](#how-keys-move)", Test: "TestAMovingKeyHasAQueueOnEachSide",
 		Text: "Its former and its new owner each apply priorities, `max_waiting` and the rate of retries to their own calls."},
-	{Name: "returned workflows", Subject: "A failed workflow that a call returned before its mailbox key moved", Test: "TestAReturnedWorkflowIsRerunInsteadOfRedrivenAfterItsKeyHasMoved",
-		Text: "Only `flowcli rerun` for that workflow continues it. A redrive of the call is refused, and a rerun of an outer workflow repeats its steps."},
 	{Name: "batches", Subject: "Batches for actors or mailbox keys",
 		Text: "The API method `Tasks/SubmitBatch` fails with `INVALID` if they are spread. The SDKs then send the calls one by one."},
 	{Name: "filling", Subject: "The setting [`batch`](../guides/batches.md)",

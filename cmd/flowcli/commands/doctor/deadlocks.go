@@ -22,8 +22,8 @@ type waitReader interface {
 	Explain(ctx context.Context, id string) (*messages.Explanation, error)
 }
 
-// examineDeadlocks reports a cycle of waits in each processor with shards. No call fails if such a cycle spans
-// several partitions.
+// examineDeadlocks reports a cycle of waits in each processor with shards. The shards end such a cycle within
+// seconds. One remains only during a rolling upgrade, while a shard has no quorum, or if it is too long for their search.
 func examineDeadlocks(ctx context.Context, network waitReader, processors []*messages.Object, list shardLister) (findings []Finding) {
 	for _, o := range processors {
 		if !shard.IsSharded(o.GetProcessor()) {

@@ -28,7 +28,7 @@ func whyKeysHome(view kv.View, s *messages.Socket) string {
 	case !s.Keyed() || s.Kind.Method(): // an actor has its own count of waiting calls
 		return ""
 	case !hasManyKeys(s):
-		return "it has settings per key, but no per"
+		return "it lacks the setting per, so all its calls share one mailbox key"
 	case store.FeatureLevel(view) < messages.Level080:
 		return "it has settings per key"
 	case keepsKeysAtHome(view, s.Processor):

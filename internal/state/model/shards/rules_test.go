@@ -42,7 +42,7 @@ type rules map[rule]string
 var (
 	configureSocketRules = rules{
 		same: `socket name processor function retries retrydelay timelimit message_ttl plugs no_retry after_retries deadline sinks kind
-			paused alone abandoned route latest_key webhook on renamed_to`,
+			paused alone abandoned route latest_key drained webhook on renamed_to`,
 		perShard:  "retention",
 		byKey:     "keys",
 		needsHome: "ordered ratelimit expire run_ahead max_waiting shared_limit cost correlate gate_timeout overflow",

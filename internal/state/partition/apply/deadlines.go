@@ -21,6 +21,9 @@ func (ctx *Context) DeadlineOf(k *socket.Socket, c *messages.Call) int64 {
 	if period <= 0 {
 		return 0
 	}
+	if due := c.Resumption.GetDue(); due != 0 {
+		return due + Micros(period)
+	}
 	return max(c.Received, c.NotBefore) + Micros(period)
 }
 

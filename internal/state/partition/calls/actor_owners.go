@@ -123,20 +123,13 @@ func isActorMoving(ctx *apply.Context, id keyed.ID) bool {
 	return c != nil && !c.Settled() && (c.Owner(id.Name) != ctx.Group || c.Transit(ctx.Tx, id.Name).IsStored())
 }
 
-// CheckRerunOwner rejects the rerun of a call whose actor or key has moved, for a rerun that cannot be relayed.
+// CheckRerunOwner rejects the rerun of a method whose actor has moved, for a rerun that cannot be relayed.
 func CheckRerunOwner(ctx *apply.Context, op string, k *socket.Socket, old *call.Record) *messages.Error {
-	switch c := ClassRoute(ctx, k); {
-	case c == nil || !hasKeys(k):
-	case k.Class != 0 && c.Owner(old.MailboxKey) != ctx.Group:
-		return messages.Errorf(messages.Conflict, op, "call "+old.ID().String(), "the actor has moved to another shard since this call, whose history cannot follow it").
-			WithHint("call the method again; if the call is a dead letter, `flowcli dead edit` and then `flowcli dead redrive` start it from the beginning")
-	case k.Class == 0:
-		if id, problem := readKey(ctx, k, call.Arguments(ctx.Tx, old), ""); problem == "" && c.Owner(id.Name) != ctx.Group {
-			return messages.Errorf(messages.Conflict, op, "call "+old.ID().String(), "the key has moved to another shard since this call, whose workflow cannot follow it").
-				WithHint("to continue from the failed step, run `flowcli rerun` for the workflow that `flowcli call show %s` names", old.ID())
-		}
+	if c := ClassRoute(ctx, k); c == nil || k.Class == 0 || c.Owner(old.MailboxKey) == ctx.Group {
+		return nil
 	}
-	return nil
+	return messages.Errorf(messages.Conflict, op, "call "+old.ID().String(), "the actor has moved to another shard since this call, whose history cannot follow it").
+		WithHint("call the method again; if the call is a dead letter, `flowcli dead edit` and then `flowcli dead redrive` start it from the beginning")
 }
 
 // checkBatchOwner rejects a batch for a spread class or spread keys, because the IDs of a batch name one partition.

@@ -23,6 +23,11 @@ func answer(ctx *apply.Context, k *socket.Socket, rec *call.Record, c *messages.
 	}
 	rec.Note(ctx.Now, call.Postrun, howLong(c))
 	ctx.Leave(k, rec.State, rec.Size)
+	awaitReturned(ctx, k, rec, start)
+}
+
+// awaitReturned counts a call as queued, and starts the workflow that it waits for later in the command.
+func awaitReturned(ctx *apply.Context, k *socket.Socket, rec *call.Record, start *messages.StartWorkflow) {
 	rec.State, rec.Expires, rec.Session, rec.Slot = messages.CallState_QUEUED, 0, "", ""
 	rec.Workflow = idempotency.UnusedIfReused(ctx, rec.ID(), rec.AnswerID()).Bytes()
 	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)

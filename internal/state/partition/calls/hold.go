@@ -95,7 +95,7 @@ func Due(ctx *apply.Context, seq uint64) {
 	rec := Load(ctx, seq)
 	k := ctx.MustSocket(rec.Socket)
 	wasLeftBehind, followsActor := k.Class != 0 && rec.Scope == 0, rec.IsReader() && !rec.Reminder
-	followsKey := k.Class == 0 && k.Config.Keys != nil && ClassRoute(ctx, k) != nil && k.Stage == socket.Open // or its owner may have removed the socket
+	followsKey := k.Class == 0 && k.Config.Keys != nil && ClassRoute(ctx, k) != nil
 	if wasLeftBehind || followsActor || followsKey {
 		if to := partitionFor(ctx, k, rec); to != ctx.Group {
 			RelayAdmitted(ctx, k, rec, to)

@@ -68,6 +68,9 @@ const keysOfCall = "call/"
 // HeldKeys returns the keys that a call or workflow cannot get while this call waits for it.
 func HeldKeys(ctx *apply.Context, rec *call.Record) []string {
 	holds := slices.Clip(rec.Step.GetHolds())
+	if inherited := rec.Resumption.GetHolds(); len(inherited) > 0 { // they include those of its step
+		holds = slices.Clip(inherited)
+	}
 	if parent := messages.CallIDFrom(rec.Parent); rec.Blocking && parent.Partition() != ctx.Group && ctx.MustSocket(rec.Socket).Config.Route != nil {
 		holds = append(holds, keysOfCall+parent.String())
 	}

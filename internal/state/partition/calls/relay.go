@@ -12,6 +12,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/inbox"
 	"github.com/elasticcode/flow/internal/state/partition/state/journal"
+	"github.com/elasticcode/flow/internal/state/partition/state/match"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -74,30 +75,39 @@ func RelayRerun(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 	rec.State = messages.CallState_QUEUED
 	stateindex.Wait(ctx.Tx, k.Number, rec.Seq)
 	ctx.Enter(k, rec.State, rec.Size)
-	sendLeader(ctx, k, rec, to, r)
+	sendLeader(ctx, k, rec, to, &messages.SendCall{Repetition: r})
 }
 
 // RelayAdmitted relays an admitted call that has never started, and is in no mailbox.
 func RelayAdmitted(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID) {
 	unhold(ctx, k, rec)
 	dropDeadline(ctx, rec)
+	releasePin(ctx, k, rec)
 	isDurable := rec.Kind.Durable()
 	rec.Kind, rec.DeadlineAt = messages.FunctionKind_FUNCTION_PLAIN, 0
-	sendLeader(ctx, k, rec, to, nil)
+	sendLeader(ctx, k, rec, to, new(messages.SendCall))
 	if isDurable {
 		ctx.Journals.Relayed(ctx, rec)
 	}
 }
 
-// sendLeader sends a copy of a queued call to a partition, and writes the record of the follower.
-func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID, r *messages.Repetition) {
+// releasePin releases the code that an admitted call is pinned to, once its relay has read that.
+func releasePin(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
+	if processor, commit := k.Config.Processor, rec.Step.GetCommit(); commit != "" && ctx.Partition.Level >= messages.Level080 {
+		ctx.Later(func() { journal.Release(ctx.Tx, processor, commit) })
+	}
+}
+
+// sendLeader adds a copy of a queued call to m, and sends it to a partition. It writes the record of the follower.
+func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messages.GroupID, m *messages.SendCall) {
 	// A key can be used again once it is forgotten, so the ID also depends on the time.
 	id := messages.ChildID(rec.ID(), nil, binary.BigEndian.AppendUint64([]byte("relay"), uint64(rec.Received)), 0, to)
-	m := &messages.SendCall{Name: rec.Name, RelayOf: rec.Id, Hops: rec.Hops, Repetition: r, Call: &messages.Enqueue{
+	m.Name, m.RelayOf, m.Hops, m.Resumption = rec.Name, rec.Id, rec.Hops, rec.Resumption
+	m.Call = &messages.Enqueue{
 		Id: id.Bytes(), Socket: k.ID, Arguments: call.Arguments(ctx.Tx, rec), Owner: rec.Owner, Priority: rec.Priority,
 		Tracking: rec.Tracking, Parent: rec.Parent, Taskparent: rec.Taskparent, Flowparent: rec.Flowparent,
 		Trace: rec.Trace, NotBefore: rec.NotBefore, Tags: rec.Tags, RunTags: rec.RunTags, Policy: rec.Policy, Replaces: rec.Replaces, Written: rec.Written,
-	}}
+	}
 	if ctx.Partition.Level >= messages.Level080 && rec.Received < ctx.Now { // the code may have changed since
 		m.Call.Written = lineage.Written(rec.Call)
 	}
@@ -110,19 +120,39 @@ func sendLeader(ctx *apply.Context, k *socket.Socket, rec *call.Record, to messa
 	}
 	if rec.Step != nil {
 		m.Step, m.Code = proto.CloneOf(rec.Step), PinnedCode(ctx, k.ID, rec.Step)
-		m.Step.Loop = nil // the next round could not take the follower's place
+		if ctx.Partition.Level < messages.Level080 { // the next round could not take the follower's place
+			m.Step.Loop = nil
+		}
 		rec.Step = proto.CloneOf(rec.Step)
 		rec.Step.Commit = "" // the follower runs no code, so it holds no pin
 	}
 	values.Mail(ctx, id.Partition(), m)
 
-	rec.Leader, rec.NotBefore, rec.Scope, rec.MailboxKey = id.Bytes(), 0, 0, ""
+	rec.Leader, rec.NotBefore = id.Bytes(), 0
+	if !rec.Permit {
+		rec.Scope, rec.MailboxKey = 0, ""
+	}
 	if k.Class != 0 { // the follower is in no mailbox, but an erasure of its actor must find it
 		rec.MailboxKey, _ = keyAt(ctx, actorRules, m.Call.Arguments)
 	}
 	hold(ctx, k, rec, messages.Hold_HOLD_RELAYED)
 	ctx.Recent.Calls.Put(ctx.Tx, rec)
 	ctx.Settle(k)
+}
+
+// AcceptsRelay reports whether a socket takes a call that another shard has accepted. Only a deletion with force
+// prevents that. Each shard removes a socket as soon as it has no calls there, so this function reverses a removal.
+func AcceptsRelay(ctx *apply.Context, k *socket.Socket) bool {
+	if p := ctx.Processor(k.Config.Processor); k.Config.Drained && p.Config != nil && !p.Leaving {
+		k.Stage = socket.Draining
+		k.SetDrained(false)
+		k.SaveConfig(ctx.Tx)
+		p.Sockets++
+		if k.Config.Webhook {
+			match.SetWebhook(ctx.Tx, p.ID, k.Number, true)
+		}
+	}
+	return k.Stage == socket.Open || k.Stage == socket.Draining
 }
 
 // InheritAcceptance lets a new leader receive the answers with a match that were sent since its first follower
@@ -135,19 +165,29 @@ func InheritAcceptance(ctx *apply.Context, k *socket.Socket, rec *call.Record, a
 
 // EndRelayed gives a relayed call the outcome of its leader. It does nothing if the call has ended.
 func EndRelayed(ctx *apply.Context, m *messages.EndedStep) {
-	place, ok := call.Find(ctx.Tx, messages.CallIDFrom(m.Relay))
+	rec, ok := ReleaseFollower(ctx, m)
 	if !ok {
 		return
 	}
+	rec.Error = m.Error
+	rec.Note(ctx.Now, call.Postrun, "shares the outcome of call "+messages.CallIDFrom(rec.Leader).String())
+	Terminate(ctx, ctx.MustSocket(rec.Socket), rec, m.State, plugs.Ending{Result: m.Result, Taken: true})
+}
+
+// ReleaseFollower returns the relayed call that waits for a leader's report, if it still does. The caller must end it.
+func ReleaseFollower(ctx *apply.Context, m *messages.EndedStep) (*call.Record, bool) {
+	place, ok := call.Find(ctx.Tx, messages.CallIDFrom(m.Relay))
+	if !ok {
+		return nil, false
+	}
 	rec := call.At(ctx.Tx, place)
 	if rec.Held != messages.Hold_HOLD_RELAYED || messages.CallIDFrom(rec.Leader) != messages.CallIDFrom(m.Call) {
-		return
+		return nil, false
 	}
-	k, rec := ctx.MustSocket(rec.Socket), Load(ctx, place.Seq)
-	unhold(ctx, k, rec)
-	rec.Error, rec.Commit = m.Error, m.Commit
-	rec.Note(ctx.Now, call.Postrun, "shares the outcome of call "+messages.CallIDFrom(rec.Leader).String())
-	Terminate(ctx, k, rec, m.State, plugs.Ending{Result: m.Result, Taken: true})
+	rec = Load(ctx, place.Seq)
+	unhold(ctx, ctx.MustSocket(rec.Socket), rec)
+	rec.Commit = m.Commit
+	return rec, true
 }
 
 // PinnedCode returns the code that a child of this partition is pinned to, or nil. A message that sends the

@@ -244,7 +244,7 @@ func (c *check) holder(k *socket.Socket) {
 	rec := c.calls[k.Holder.Seq]
 	c.that(k.Config.Ordered && rec != nil && rec.Socket == k.ID && stateindex.Of(rec.State) == stateindex.Open, "socket %s is held by call %d, but the socket is not ordered or that call is not one of its open calls", k.ID, k.Holder.Seq)
 	if rec != nil {
-		ready := rec.State == messages.CallState_QUEUED && rec.Held != messages.Hold_HOLD_LIMIT && rec.RetryAt == 0 && rec.Stalled == "" && !rec.Answered()
+		ready := rec.State == messages.CallState_QUEUED && rec.Held != messages.Hold_HOLD_LIMIT && rec.RetryAt == 0 && rec.Stalled == "" && !rec.Answered() && !rec.Relayed()
 		c.that(k.Holder.Ready == ready, "socket %s is held by call %d, whose ready flag (%v) is wrong", k.ID, k.Holder.Seq, k.Holder.Ready)
 		leased := k.Leased - c.resumedLeases(k)
 		c.that(leased == 0 || leased == 1 && rec.State == messages.CallState_RUNNING, "socket %s is held by call %d, but %d of the socket's calls are leased", k.ID, k.Holder.Seq, k.Leased)

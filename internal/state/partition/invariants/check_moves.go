@@ -80,9 +80,6 @@ func (c *check) misplacedKeys(class *move.Class) {
 	if !ok || !class.IsKeys() {
 		return
 	}
-	if k, _ := socket.Load(c.view, socket.ID(c.view, scope), nil); k.Stage == socket.Draining { // its delayed calls run where they are
-		return
-	}
 	here := class.Here
 	for key := range keyed.In(c.view, scope, nil) {
 		if key.Left != 0 {

@@ -1,8 +1,6 @@
 package letters
 
 import (
-	"cmp"
-
 	"github.com/elasticcode/flow/internal/fault/plant"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
@@ -91,9 +89,9 @@ func redriveOne(ctx *apply.Context, id messages.CallID, c *messages.RedriveDead)
 	if refusal == nil {
 		refusal = overload.CheckCapacityNow(ctx, k, size)
 	}
-	past, resumes := workflows.Resumed(ctx, l.Call, arguments)
-	if resumes = resumes && !edited; refusal == nil && resumes {
-		refusal = cmp.Or(workflows.CheckResumable(ctx, opRedrive, "dead letter "+id.String(), past), calls.CheckRerunOwner(ctx, opRedrive, k, l.Call))
+	past := workflows.Resumed(ctx, l.Call, arguments)
+	if refusal == nil && past.Record != nil && !edited {
+		refusal = workflows.CheckResumable(ctx, opRedrive, "dead letter "+id.String(), past.Record)
 	}
 	if refusal != nil {
 		return nil, refusal
@@ -112,11 +110,10 @@ func redriveOne(ctx *apply.Context, id messages.CallID, c *messages.RedriveDead)
 	rec.Events[0].Note = storedtext.Redriven.At(ctx.Partition.Level, id.String())
 	reruns.KeepTick(ctx, rec, l.Call)
 	workflows.RunsAgain(ctx, l.Call.Workflow, rec.Id)
-	if resumes {
-		calls.WaitHere(ctx, k, rec)
-	} else {
-		calls.Wait(ctx, k, rec)
+	if !past.ID.IsZero() {
+		rec.Resumption = &messages.Resumption{Call: past.ID.Bytes()}
 	}
+	calls.Wait(ctx, k, rec)
 	return apply.Enqueued(again, rec.State, false), nil
 }
 

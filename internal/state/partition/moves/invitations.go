@@ -104,11 +104,11 @@ func relayToHost(ctx *apply.Context, c *move.Class, t *move.Transit, budget int)
 		if held.Version < t.Awaited[0] {
 			continue
 		}
-		k := ctx.MustSocket(call.At(ctx.Tx, call.Place{Seq: held.Seq}).Socket)
-		if !held.Merges || k.Stage != socket.Open { // the host would merge or refuse it, so it and the later calls wait for the key
+		if !held.Merges { // the host would merge it, so it and the later calls wait for the key
 			break
 		}
-		calls.RelayAdmitted(ctx, k, calls.Load(ctx, held.Seq), host)
+		rec := calls.Load(ctx, held.Seq)
+		calls.RelayAdmitted(ctx, ctx.MustSocket(rec.Socket), rec, host)
 	}
 	return len(waiting)
 }

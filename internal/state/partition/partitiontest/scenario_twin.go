@@ -24,7 +24,7 @@ const twinPrefix = "twin-"
 var sharedKeys = []string{"n", "x/", "B/", "D/", "N/p", "M/\x00\x00\x00\x00", "Mc/", "t/", "R/o/", "J/z/\x00\x00\x00\x00"}
 
 // positions lists the fields that depend on how many sockets and calls a partition has had.
-var positions = []string{"Call.scope", "Notified.actor", "state_id", "Step.holds", "generation", "NamedSchedule.revision", "BlobRecord.names",
+var positions = []string{"Call.scope", "Notified.actor", "state_id", "Step.holds", "Resumption.holds", "generation", "NamedSchedule.revision", "BlobRecord.names",
 	"seq", "order", "ticket", "Call.group", "batch_seq", "LeasedBatch.members", "limit_queue", "Step.workflow"}
 
 // blobOwner matches the ID in the address of a blob in an actor's state, which contains a scope.

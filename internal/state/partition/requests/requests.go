@@ -106,8 +106,12 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 		return
 	}
 	k, ok := ctx.Socket(m.Call.Socket)
-	wasAccepted := len(m.RelayOf) > 0 && ctx.Partition.Level >= messages.Level080 // by another shard, before the deletion
-	if !ok || k.Stage != socket.Open && (k.Stage != socket.Draining || !wasAccepted) {
+	wasAccepted := ok && len(m.RelayOf) > 0 && ctx.Partition.Level >= messages.Level080 // by another shard, before any deletion
+	if wasAccepted && !calls.AcceptsRelay(ctx, k) {
+		ctx.RelayEnded(&messages.EndedStep{Relay: m.RelayOf, Call: m.Call.Id, State: messages.CallState_CANCELLED})
+		return
+	}
+	if !ok || k.Stage != socket.Open && !wasAccepted {
 		fail(ctx, m, messages.FailureNoSocket, "socket "+m.Name+" was deleted")
 		return
 	}
@@ -122,6 +126,10 @@ func deliver(ctx *apply.Context, m *messages.SendCall) {
 	rec.Step, rec.Hops, rec.RelayOf = m.Step, max(m.Step.GetHops(), m.Hops), m.RelayOf
 	calls.InheritKey(ctx, k, rec, m.MailboxKey)
 	rec.Plug, rec.RoutingKey, rec.Tick, rec.CatchUp, rec.BatchLimit = m.Plug, m.RoutingKey, m.Tick, m.CatchUp, m.BatchLimit
+	if rec.Resumption = m.Resumption; m.Returned != nil {
+		calls.AdmitReturned(ctx, k, rec, m.Returned)
+		return
+	}
 	if rerun != nil {
 		rerun.Start(ctx, k, rec)
 		return
@@ -159,7 +167,7 @@ func rejectKnown(ctx *apply.Context, m *messages.SendCall) {
 // leader's report in the recovery.
 func relayAgain(ctx *apply.Context, m *messages.SendCall) {
 	place, stored := call.Find(ctx.Tx, messages.CallIDFrom(m.Call.Id))
-	if !stored {
+	if !stored || call.At(ctx.Tx, place).Passed() { // the next round was only in the report
 		ctx.RelayEnded(&messages.EndedStep{Relay: m.RelayOf, Call: m.Call.Id, State: messages.CallState_FAILED,
 			Error: &messages.Failure{Type: "gone", Message: "the call has already run, and its outcome is no longer stored"}})
 		return

@@ -32,7 +32,7 @@ func ReferencesIn(m proto.Message) (refs []messages.Reference) {
 	case *messages.BeginStep:
 		refs = m.GetCall().GetArguments().References()
 	case *messages.SendCall:
-		refs = m.GetCall().GetArguments().References()
+		refs = append(m.GetCall().GetArguments().References(), messages.References(m.Returned.GetBrings()...)...)
 	case *messages.Answer:
 		refs = messages.References(m.Value)
 	case *messages.Ask:

@@ -37,6 +37,8 @@ func Advance(ctx *apply.Context) {
 			if !plant.On(plant.StepEndLost) {
 				values.Mail(ctx, event.Home, ended)
 			}
+		case len(ended.GetRelay()) > 0 && ended.Next != nil:
+			passRelayed(ctx, ended)
 		case len(ended.GetRelay()) > 0:
 			calls.EndRelayed(ctx, ended)
 		case ended.GetStep().GetRequest() != 0:

@@ -28,13 +28,14 @@ func answer(ctx *apply.Context, place uint64, given *messages.StartWorkflow) {
 		trail = trailBehind(ctx, rec)
 		f = cycle(ctx, m, trail)
 	}
-	switch {
+	switch past := pastAnswer(ctx, rec); {
 	case f != nil:
 		refuse(ctx, rec, f)
 	case round != nil:
 		round.Step.Trail = trail
-		pass(ctx, ctx.MustSocket(rec.Socket), rec)
-		ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: rec.Step.Workflow, Home: messages.CallIDFrom(rec.Flowparent).Partition(), Ended: round})
+		passStep(ctx, rec, round)
+	case past.isElsewhere():
+		resumeElsewhere(ctx, rec, past.ID, given, m)
 	case firstRoundDropped(ctx, rec):
 		refuse(ctx, rec, resultGone(ctx))
 	default:

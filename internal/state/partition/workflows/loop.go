@@ -44,22 +44,44 @@ func asRound(ctx *apply.Context, rec *call.Record, given, m *messages.StartWorkf
 	if (loop.Saved || len(ctx.MustSocket(rec.Socket).Config.Plugs) > 0) && !slices.Contains(loop.Sockets, rec.Socket) {
 		return nil // a saved workflow must stay viewable and rerunnable, and plugs need the result
 	}
-	round := &messages.EndedStep{Step: proto.CloneOf(rec.Step), Call: rec.Id, State: messages.CallState_FINISHED, Next: given}
-	var blobs []messages.Reference
-	for _, r := range slices.Concat(messages.References(given.Packed), m.GetCall().GetArguments().References(), workflow.References(m.Parts)) {
-		if r.Blob {
-			blobs = append(blobs, r)
-		} else {
-			round.Brings = append(round.Brings, r.Value())
-		}
-	}
-	for _, r := range messages.Distinct(blobs) {
-		round.Brings = append(round.Brings, messages.Blob{Hash: r.Hash, Size: r.Size}.Stored())
-	}
+	round := &messages.EndedStep{Step: proto.CloneOf(rec.Step), Call: rec.Id, State: messages.CallState_FINISHED, Next: given, Brings: brings(referencesOf(given, m))}
 	if proto.Size(round) > maxRoundBytes {
 		return nil
 	}
 	return round
+}
+
+// referencesOf returns the large values and blobs of a returned workflow. m is given with its parts unpacked.
+func referencesOf(given, m *messages.StartWorkflow) []messages.Reference {
+	return slices.Concat(messages.References(given.Packed), m.GetCall().GetArguments().References(), workflow.References(m.Parts))
+}
+
+// brings encodes references for a message to another partition.
+func brings(refs []messages.Reference) (encoded [][]byte) {
+	var blobs []messages.Reference
+	for _, r := range refs {
+		if r.Blob {
+			blobs = append(blobs, r)
+		} else {
+			encoded = append(encoded, r.Value())
+		}
+	}
+	for _, r := range messages.Distinct(blobs) {
+		encoded = append(encoded, messages.Blob{Hash: r.Hash, Size: r.Size}.Stored())
+	}
+	return encoded
+}
+
+// passStep finishes the last step of a round, and reports the next round to its workflow. The leader of a relayed
+// step reports through its follower.
+func passStep(ctx *apply.Context, rec *call.Record, round *messages.EndedStep) {
+	pass(ctx, ctx.MustSocket(rec.Socket), rec)
+	if len(rec.RelayOf) > 0 {
+		round.Relay, round.Commit, round.Step = rec.RelayOf, rec.Commit, &messages.Step{Trail: round.Step.Trail}
+		ctx.RelayEnded(round)
+		return
+	}
+	ctx.Workflows = append(ctx.Workflows, apply.WorkflowEvent{Place: rec.Step.Workflow, Home: messages.CallIDFrom(rec.Flowparent).Partition(), Ended: round})
 }
 
 // pass finishes a round or its last step with a null result, because every finished call has a
@@ -69,7 +91,7 @@ func pass(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	loop := rec.Step.Loop
 	loop.Passed = true
 	rec.Note(ctx.Now, call.Passed, storedtext.NextRound.At(ctx.Partition.Level, loop.Round+1, messages.CallIDFrom(loop.Call)))
-	calls.Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: []byte("null")})
+	calls.Terminate(ctx, k, rec, messages.CallState_FINISHED, plugs.Ending{Result: []byte("null"), Taken: rec.Relayed()})
 }
 
 // nextRound replaces a round with the workflow that its last step returned.

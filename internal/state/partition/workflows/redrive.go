@@ -11,24 +11,27 @@ import (
 )
 
 // The redrive of a call whose function returned a workflow resumes that workflow, as the step of a
-// rerun does. Such a call has no step that could name the earlier call, so its parent and its ID do.
+// rerun does. Such a call has no step that could name the earlier call, so Call.Resumption does. One
+// from before Level080 lacks that, but has its parent and its ID.
 
 // Resumed returns the call whose workflow a redrive with these arguments resumes. It is the failed call
 // or, if that is a redrive that did not get so far, an earlier one.
-func Resumed(ctx *apply.Context, failed *call.Record, arguments *messages.Arguments) (*call.Record, bool) {
+func Resumed(ctx *apply.Context, failed *call.Record, arguments *messages.Arguments) PastAnswer {
 	if ctx.Partition.Level < messages.Level080 {
-		return nil, false
+		return PastAnswer{}
 	}
 	for range workflow.MostPast {
-		if failed == nil || !proto.Equal(call.Arguments(ctx.Tx, failed), arguments) {
-			break
-		}
-		if len(failed.Workflow) > 0 {
-			return failed, true
+		switch {
+		case failed == nil || !proto.Equal(call.Arguments(ctx.Tx, failed), arguments):
+			return PastAnswer{}
+		case len(failed.Workflow) > 0:
+			return PastAnswer{failed.ID(), failed}
+		case failed.Resumption != nil:
+			return findAnswered(ctx, earlierCall(failed))
 		}
 		failed = originalOf(ctx, failed)
 	}
-	return nil, false
+	return PastAnswer{}
 }
 
 // originalOf returns the stored call whose redrive a call is, or nil.

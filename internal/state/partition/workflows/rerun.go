@@ -25,7 +25,7 @@ func withPastAnswer(ctx *apply.Context, step *messages.Step, old *call.Record) *
 	answered := old.Step.GetAnswered()
 	if len(old.Workflow) > 0 {
 		answered = old.Id
-	} else if old.Relayed() && ctx.Partition.Level >= messages.Level080 { // only its leader knows, where the new step goes too
+	} else if old.Relayed() && ctx.Partition.Level >= messages.Level080 { // only its leader knows
 		answered = old.Leader
 	}
 	if len(answered) == 0 || ctx.Partition.Level < messages.LevelInnerReruns {
@@ -51,8 +51,8 @@ func reuseRound(ctx *apply.Context, head, round *call.Record, given *messages.Ar
 // firstRoundDropped reports whether a call resumes a loop whose first round finished and was dropped.
 // The new answer cannot be compared with that round, so every round would run again.
 func firstRoundDropped(ctx *apply.Context, head *call.Record) bool {
-	past, ok := pastAnswer(ctx, head)
-	return ok && ctx.Partition.Level >= messages.LevelWorkflowRetention && roundsDropped(ctx, past)
+	past := pastAnswer(ctx, head).Record
+	return past != nil && ctx.Partition.Level >= messages.LevelWorkflowRetention && roundsDropped(ctx, past)
 }
 
 // roundsDropped reports whether the first workflow that a call returned has finished and was dropped.
@@ -61,31 +61,55 @@ func roundsDropped(ctx *apply.Context, past *call.Record) bool {
 	return resultDropped(ctx, first) || ctx.Partition.Level >= messages.Level080 && !idempotency.Known(ctx, first)
 }
 
-// pastAnswer returns the earlier call that returned a workflow in the place of a rerun's step or of a
-// redrive, if it is still stored.
-func pastAnswer(ctx *apply.Context, rec *call.Record) (*call.Record, bool) {
-	if len(rec.Step.GetAnswered()) > 0 {
-		return findAnswered(ctx, rec)
+// PastAnswer is the earlier call that returned a workflow in the place of a rerun's step or of a redrive. It is zero
+// if no such call is stored.
+type PastAnswer struct {
+	ID     messages.CallID
+	Record *call.Record // nil if the search continues at ID in another shard
+}
+
+func (p PastAnswer) isElsewhere() bool { return p.Record == nil && !p.ID.IsZero() }
+
+func pastAnswer(ctx *apply.Context, rec *call.Record) PastAnswer {
+	if id := earlierCall(rec); !id.IsZero() {
+		return findAnswered(ctx, id)
 	}
 	if original := originalOf(ctx, rec); original != nil {
 		return Resumed(ctx, original, call.Arguments(ctx.Tx, rec))
 	}
-	return nil, false
+	return PastAnswer{}
 }
 
-// findAnswered follows Step.Answered. The leader of a relayed step may have returned no workflow, and then names the
-// call before it.
-func findAnswered(ctx *apply.Context, rec *call.Record) (*call.Record, bool) {
+// earlierCall returns where the search for a call's PastAnswer starts.
+func earlierCall(rec *call.Record) messages.CallID {
+	if rec.Resumption != nil {
+		return messages.CallIDFrom(rec.Resumption.Call)
+	}
+	return messages.CallIDFrom(rec.Step.GetAnswered())
+}
+
+// findAnswered returns the PastAnswer that an earlier call leads to. The leader of a relayed step may have returned
+// no workflow, and then names the call before it.
+func findAnswered(ctx *apply.Context, id messages.CallID) PastAnswer {
+	followsRelays := ctx.Partition.Level >= messages.Level080
 	for range workflow.MostPast {
-		place, ok := call.Find(ctx.Tx, messages.CallIDFrom(rec.Step.GetAnswered()))
+		if followsRelays && id.Partition() != ctx.Group {
+			return PastAnswer{ID: id}
+		}
+		place, ok := call.Find(ctx.Tx, id)
 		if !ok {
 			break
 		}
-		if rec = call.At(ctx.Tx, place); len(rec.Workflow) > 0 || ctx.Partition.Level < messages.Level080 {
-			return rec, true
+		switch rec := call.At(ctx.Tx, place); {
+		case len(rec.Workflow) > 0 || !followsRelays:
+			return PastAnswer{id, rec}
+		case rec.Relayed():
+			id = messages.CallIDFrom(rec.Leader)
+		default:
+			id = earlierCall(rec)
 		}
 	}
-	return nil, false
+	return PastAnswer{}
 }
 
 // memberDropped reports whether a map member cannot be rerun without the risk of repeating its steps.
@@ -110,11 +134,9 @@ func memberDropped(ctx *apply.Context, home *call.Record, b workflow.Begin) bool
 // pastRound returns a round of the latest earlier call whose loop reached that round.
 func pastRound(ctx *apply.Context, head *call.Record, round uint32) (*call.Record, bool) {
 	for range workflow.MostPast {
-		past, ok := pastAnswer(ctx, head)
-		if !ok {
+		if head = pastAnswer(ctx, head).Record; head == nil {
 			break
 		}
-		head = past
 		if rec, ok := findRound(ctx, head, round); ok {
 			return rec, true
 		}

@@ -1,6 +1,10 @@
 package workflows
 
 import (
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -29,6 +33,28 @@ func keepShards(ctx *apply.Context, m *messages.StartWorkflow) {
 	place, ok := call.Find(ctx.Tx, messages.CallIDFrom(m.Rerun.Of))
 	if ok {
 		copyShards(ctx, m, place.Seq)
+	}
+}
+
+// resumeElsewhere sends a returned workflow to the shard of the earlier call whose workflow it may reuse. m is given
+// with its parts unpacked.
+func resumeElsewhere(ctx *apply.Context, rec *call.Record, earlier messages.CallID, given, m *messages.StartWorkflow) {
+	returned := &messages.ReturnedWorkflow{Workflow: given, Attempt: calls.AttemptOf(ctx, rec)}
+	returned.Brings = brings(append(referencesOf(given, m), messages.References(returned.Attempt.Artifacts)...))
+	if size := proto.Size(returned); size > maxRoundBytes {
+		refuse(ctx, rec, &messages.Failure{Type: "too_large",
+			Message: fmt.Sprintf("the returned workflow is too large to resume in another shard: %d bytes (limit %d)", size, maxRoundBytes)})
+		return
+	}
+	calls.RelayReturned(ctx, rec, earlier, returned)
+}
+
+// passRelayed ends a relayed step whose leader has returned the next round of its loop.
+func passRelayed(ctx *apply.Context, m *messages.EndedStep) {
+	if rec, ok := calls.ReleaseFollower(ctx, m); ok {
+		round := &messages.EndedStep{Step: proto.CloneOf(rec.Step), Call: rec.Id, State: m.State, Next: m.Next, Brings: m.Brings}
+		round.Step.Trail = m.Step.GetTrail()
+		passStep(ctx, rec, round)
 	}
 }
 

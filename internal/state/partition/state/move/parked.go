@@ -48,7 +48,7 @@ func lowOnSpace(view kv.View) uint64 {
 	return set
 }
 
-// IsLowOnSpace reports whether a partition has last reported that a disk is at its reserve.
+// IsLowOnSpace reports whether a partition has last reported that a disk is near its reserve.
 func IsLowOnSpace(view kv.View, partition messages.GroupID) bool {
 	return lowOnSpace(view)&Bit(partition) != 0
 }

@@ -462,3 +462,9 @@ func WithPrefix(view kv.View, prefix string) (all []*Socket) {
 	}
 	return all
 }
+
+// SetDrained records whether a relay can still reopen a removed socket. The caller saves the configuration.
+func (s *Socket) SetDrained(drained bool) {
+	s.Config = proto.CloneOf(s.Config) // the original is shared with a cache
+	s.Config.Drained = drained
+}
