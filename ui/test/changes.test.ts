@@ -103,3 +103,26 @@ test("the first argument is replaced by position or by name", () => {
   assert.equal(withFirstArgument('["bob", 1.0]', "id", '"ann"'), '["ann", 1.0]');
   assert.equal(withFirstArgument('{"n": 1.0, "id": "bob"}', "id", '"ann"'), '{"n": 1.0, "id": "ann"}');
 });
+
+const lostShard = (code: "KEY_IN_LOST_SHARD" | "SHARD_LOST") => Promise.reject(new ApiError("unavailable", code, { kind: "UNAVAILABLE", code }));
+const submit = (id?: string) => (send: Send) => send("Tasks/Submit", { socket: "shop.mail", ...(id && { id }) });
+
+test("a generated key is replaced if it selects a lost shard", async () => {
+  const { changes, sent } = fake({ "Tasks/Submit": (_, attempt) => attempt <= 10 && lostShard("KEY_IN_LOST_SHARD") });
+  assert.deepEqual(await changes.run(submit()), { changes: 1, lost: false });
+  assert.equal(new Set(sent("Tasks/Submit").map(({ id }) => id)).size, 11);
+});
+
+test("a key is kept if an attempt may have been stored", async () => {
+  const { changes, sent } = fake({ "Tasks/Submit": (_, attempt) => (attempt === 1 ? lose() : lostShard("KEY_IN_LOST_SHARD")) });
+  for (const _ of ["first click", "second click"]) await assert.rejects(changes.run(submit()), { outcome: outcomes.unknown });
+  assert.equal(new Set(sent("Tasks/Submit").map(({ id }) => id)).size, 1);
+});
+
+test("a call that only a lost shard can take has changed nothing", async () => {
+  for (const [code, id, attempts] of [["SHARD_LOST", undefined, 1], ["KEY_IN_LOST_SHARD", "order-7", 1], ["KEY_IN_LOST_SHARD", undefined, 257]] as const) {
+    const { changes, sent } = fake({ "Tasks/Submit": () => lostShard(code) });
+    await assert.rejects(changes.run(submit(id)), { outcome: outcomes.nothing });
+    assert.equal(sent("Tasks/Submit").length, attempts);
+  }
+});

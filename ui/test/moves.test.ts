@@ -18,11 +18,18 @@ class Cart:
     async def pay(self):
         await event("paid")
 `;
+const desk = `
+from elasticcode import durable, event
+
+@durable(per="tenant", key_concurrency=1)
+async def review(tenant):
+    await event("approved")
+`;
 const ids = Array.from({ length: 8 }, (_, i) => `<b>${i}</b>`);
 
 const { network, visitor } = setUp(async (network) => {
   await network.start("--partitions", "2");
-  network.commit({ till });
+  network.commit({ till, desk });
   network.cli("spawn", "-g", network.repo, "-m", "till", "--partition", "1");
 });
 
@@ -79,5 +86,38 @@ test("the map and the processor's page show a move that makes no progress", asyn
   await page.getByRole("row", { name: /Partition 2/ }).getByRole("link", { name: /1 actor$/ }).waitFor();
   await page.getByRole("row", { name: /Partition 1/ }).getByRole("link", { name: /sending actors/ }).click();
   await page.getByRole("row", { name: /moving from Partition 1 · no progress for 2 min/ }).waitFor();
+  await visitor.done(page);
+});
+
+test("the console shows the mailbox keys that are held back, and a move of keys", async () => {
+  network.cli("spawn", "-g", network.repo, "-m", "desk", "--partition", "1");
+  for (const tenant of ids) {
+    const { id } = await network.call("Tasks/Submit", { socket: "desk.review", data: JSON.stringify([tenant]) });
+    await until("the review waits", async () => !!(await network.call("Tasks/GetCall", { id })).awaits);
+  }
+  network.cli("update", "processor", "desk", "--shards", "2");
+  const found: ListShardsResponse = await network.call("Objects/ListShards", { processor: "desk" });
+  const [keys] = found.keyedSockets ?? [];
+  const [tenant = ""] = keys?.heldBack ?? [];
+
+  const page = await visitor.visitWithoutWorker();
+  await page.goto(`${network.url}/ui/code?name=desk`);
+  await page.getByRole("row", { name: /^desk.review finished/ }).getByRole("link", { name: tenant }).click();
+  await page.getByRole("row", { name: /desk.review/ }).waitFor();
+
+  await page.route("**/flow.v1.Objects/ListShards", (route) => route.fulfill({ json: { ...found, keyedSockets: [{ ...keys, movingFrom: [1] }] } }));
+  await page.goto(`${network.url}/ui/nodes`);
+  await page.getByRole("row", { name: /Partition 1/ }).getByRole("link", { name: /^desk .* sending keys/ }).click();
+  await page.getByRole("row", { name: /^desk.review moving from Partition 1/ }).waitFor();
+  await assertAccessible(page);
+  await visitor.done(page);
+});
+
+test("the processor's page shows a move that waits for disk space", async () => {
+  const found: ListShardsResponse = await network.call("Objects/ListShards", { processor: "till" });
+  const page = await visitor.visitWithoutWorker();
+  await page.route("**/flow.v1.Objects/ListShards", (route) => route.fulfill({ json: { ...found, classes: [{ ...found.classes?.[0], lowSpace: [2] }] } }));
+  await page.goto(`${network.url}/ui/code?name=till`);
+  await page.getByRole("row", { name: /waiting for disk space in Partition 2/ }).waitFor();
   await visitor.done(page);
 });

@@ -133,6 +133,7 @@ function Shard({ of, partition, available }: { of: ObjectJSON; partition: number
       {shard && <span className="muted"> · {shard.problem ? "unreachable" : shard.state === "open" ? count(shard.openCalls, "open call") : shard.state}</span>}
       {classes.length > 0 && <span className="muted"> · {count(actors, "actor")}</span>}
       {classes.some(({ movingFrom }) => movingFrom?.includes(partition)) && <span className="warn"> · sending actors</span>}
+      {shard && !shard.problem && data?.keyedSockets?.some(({ movingFrom }) => movingFrom?.includes(partition)) && <span className="warn"> · sending keys</span>}
     </Link>
   );
 }

@@ -23,6 +23,12 @@ const pauses = [100, 500, 1500, 3000];
 /** isLost reports whether a request may still reach the node, or has reached it without a response. */
 const isLost = (error: ApiError): boolean => error.temporary && !error.info?.persistent;
 
+/** isLostShard reports whether the node has refused a call before storing it, because its shard has no quorum. */
+const isLostShard = ({ info }: ApiError): boolean => info?.code === "SHARD_LOST" || info?.code === "KEY_IN_LOST_SHARD";
+
+/** The limit on how often the idempotency key of one request is replaced. */
+const maxNewKeys = 256;
+
 /** The codes of errors that can follow a successful write. */
 const inconclusive = ["deadline_exceeded", "internal", "canceled"];
 
@@ -99,15 +105,16 @@ export class Changes {
   }
 
   private async attempts<M extends Change>(method: M, request: RequestOf<M>, pending: Pending<M>): Promise<ResponseOf<M>> {
-    const { keys, made, expects, repeated } = (pending.plan ??= await rules[method](request, this.call));
+    const { made, expects, repeated } = (pending.plan ??= await rules[method](request, this.call));
     const attempt = async (): Promise<ResponseOf<M> | ApiError> => {
       const earlier = pending.lost && (await made?.(undefined));
       if (earlier) return earlier;
       try {
-        const response = await this.call(method, { ...keys, ...request });
+        const response = await this.avoidLostShards(method, request, pending);
         return pending.lost && repeated ? repeated(response) : response;
       } catch (e) {
         const error = toApiError(e);
+        if (isLostShard(error) && !pending.lost) return error;
         if (isLost(error) || inconclusive.includes(error.code)) throw error;
         if (!pending.lost) return error;
         const response = await made?.(error);
@@ -125,6 +132,19 @@ export class Changes {
       const pause = pauses[repeats];
       if (pause === undefined || !isLost(doubt)) throw new Unconfirmed(doubt.code, doubt.message, doubt.info);
       await this.sleep(pause);
+    }
+  }
+
+  /** avoidLostShards makes one attempt. It replaces a generated key that selects a lost shard, unless the call may already be stored. */
+  private async avoidLostShards<M extends Change>(method: M, request: RequestOf<M>, pending: Pending<M>): Promise<ResponseOf<M>> {
+    const mayReplace = !pending.lost && !(request as { id?: string }).id;
+    for (let left = mayReplace ? maxNewKeys : 0; ; left--) {
+      try {
+        return await this.call(method, { ...pending.plan?.keys, ...request });
+      } catch (error) {
+        if (left === 0 || toApiError(error).info?.code !== "KEY_IN_LOST_SHARD") throw error;
+        pending.plan = await rules[method](request, this.call);
+      }
     }
   }
 }

@@ -1,4 +1,5 @@
 import type { ClassShards, ListShardsResponse } from "../api/messages";
+import { SocketLink } from "../common/call";
 import { State } from "../common/components";
 import { useLimit } from "../common/limit";
 import { PartitionLink } from "../common/links";
@@ -45,25 +46,46 @@ export function ClassMoves({ shards, classes }: { shards: NonNullable<ListShards
             cell: ({ actors }: NamedClass) => (problem ? <span className="warn">unknown</span> : Number(actors?.[i] ?? 0).toLocaleString()),
           })),
           { name: "Move", labelled: true, cell: (one) => <Progress {...one} /> },
-          { name: "Held back by a call", labelled: true, cell: (one) => <HeldBack {...one} /> },
+          { name: "Held back by a call", labelled: true, cell: ({ name, heldBack }) => <HeldBack ids={heldBack} pageOf={(id) => href("/actors", { class: name, id })} /> },
         ]}
       />
     </div>
   );
 }
 
-function Progress({ movingFrom, idle }: ClassShards) {
+/** KeyMoves shows how far the mailbox keys of each socket have moved. */
+export function KeyMoves({ sockets }: { sockets: ClassShards[] }) {
+  return (
+    <div className="class-moves">
+      <Table
+        rows={sockets} keyOf={({ socket = "" }) => socket}
+        columns={[
+          { name: "Socket with mailbox keys", className: "name", cell: ({ socket }) => <SocketLink name={socket} /> },
+          { name: "Move", labelled: true, cell: (one) => <Progress {...one} /> },
+          { name: "Keys that are held back", labelled: true, cell: ({ socket, heldBack }) => <HeldBack ids={heldBack} pageOf={(key) => href("/runs", { socket, key })} /> },
+        ]}
+      />
+    </div>
+  );
+}
+
+function Partitions({ of }: { of: number[] }) {
+  return <>{of.map((partition, i) => <span key={partition}>{i > 0 && ", "}<PartitionLink partition={partition} /></span>)}</>;
+}
+
+function Progress({ movingFrom, idle, lowSpace }: ClassShards) {
+  if (lowSpace) return <><span className="warn">waiting for disk space</span> in <Partitions of={lowSpace} /></>;
   if (!movingFrom) return <State of="finished" />;
   return (
     <>
-      <State of="moving" /> from {movingFrom.map((partition, i) => <span key={partition}>{i > 0 && ", "}<PartitionLink partition={partition} /></span>)}
+      <State of="moving" /> from <Partitions of={movingFrom} />
       {Number(idle) > stuckAfter && <span className="bad"> · no progress for {age(Number(idle))}</span>}
     </>
   );
 }
 
-function HeldBack({ name, heldBack = [] }: NamedClass) {
-  const [shown, more] = useLimit(heldBack, shownHeldBack);
+function HeldBack({ ids = [], pageOf }: { ids: string[] | undefined; pageOf: (id: string) => string }) {
+  const [shown, more] = useLimit(ids, shownHeldBack);
   if (shown.length === 0) return "–";
-  return <>{shown.map((id, i) => <span key={id}>{i > 0 && ", "}<Link to={href("/actors", { class: name, id })}><Text>{id}</Text></Link></span>)} {more}</>;
+  return <>{shown.map((id, i) => <span key={id}>{i > 0 && ", "}<Link to={pageOf(id)}><Text>{id}</Text></Link></span>)} {more}</>;
 }

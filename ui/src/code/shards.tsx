@@ -6,11 +6,11 @@ import { size } from "../common/size";
 import { Table } from "../common/table";
 import { Text } from "../common/text";
 import { useLive } from "../live/live";
-import { classesOf, ClassMoves } from "./class-moves";
+import { classesOf, ClassMoves, KeyMoves } from "./class-moves";
 
 const unknown = <span className="warn">unknown</span>;
 
-/** Shards lists a processor's shards, its actors in each, and the sockets that use only the first. */
+/** Shards lists a processor's shards, its actors in each, the moves of its keys, and the sockets that use only the first. */
 export function Shards({ processor }: { processor: string }) {
   const live = useLive("Objects/ListShards", { processor }, 3000);
   const [atHome, more] = useLimit(live.data?.sockets?.filter(({ whyHome }) => whyHome) ?? [], 10);
@@ -18,7 +18,7 @@ export function Shards({ processor }: { processor: string }) {
     <>
       <h3>Shards</h3>
       <LiveData live={live} rows={2}>
-        {({ shards = [], classes, sockets }) => (
+        {({ shards = [], classes, keyedSockets, sockets }) => (
           <>
             <Table
               rows={shards} keyOf={({ partition }) => `${partition}`}
@@ -34,6 +34,7 @@ export function Shards({ processor }: { processor: string }) {
             />
             {shards.map(({ partition, problem }) => problem && <p key={partition} className="bad">Partition {partition}: <Text>{problem}</Text></p>)}
             {classes && <ClassMoves shards={shards} classes={classesOf(processor, { classes, sockets })} />}
+            {keyedSockets && <KeyMoves sockets={keyedSockets} />}
             {atHome.map(({ socket, whyHome }) => <p key={socket}><SocketLink name={socket} /> <Text className="muted">{`stays at home: ${whyHome}`}</Text></p>)}
             {more}
           </>
