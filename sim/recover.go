@@ -37,7 +37,7 @@ func (w *World) recover(m *machine) {
 // replace gives a machine that is down an empty disk, and starts a new node on it
 // that joins the others under the old name.
 func (w *World) replace(m *machine) {
-	if m.running || w.now >= checkers.Epoch+int64(w.options.For) {
+	if m.running || w.now >= checkers.Epoch+int64(w.options.length()) {
 		return
 	}
 	w.wiped(m)

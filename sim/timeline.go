@@ -15,7 +15,7 @@ import (
 // it was down, when it led which group, what befell it; and the way of the call
 // that the first broken promise names.
 func Timeline(o Options, r *Result) string {
-	t := &timeline{end: int64(o.For), servers: max(o.Nodes, len(checkers.NodesOf(r.History))), history: r.History}
+	t := &timeline{end: int64(o.length()), servers: max(o.Nodes, len(checkers.NodesOf(r.History))), history: r.History}
 	t.nodes = t.servers
 	for _, e := range r.History {
 		if checkers.IsWorkerNode(e.Machine) {

@@ -60,6 +60,17 @@ const DefaultSnapshot = 16 << 10
 // until every call has ended.
 const Settle = 20 * time.Second
 
+// visitsSettle is how much longer a run with visitors lasts. A visit outlives its connection or its node by 15 s.
+const visitsSettle = 20 * time.Second
+
+// length returns the simulated time of a run.
+func (o Options) length() time.Duration {
+	if o.Flow != nil && o.Flow.Visitors > 0 {
+		return o.For + visitsSettle
+	}
+	return o.For
+}
+
 // World is one run.
 type World struct {
 	events
@@ -165,7 +176,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	for i, m := range w.machines {
 		w.at(checkers.Epoch+int64(i)*int64(50*time.Millisecond), m.boot)
 	}
-	end := checkers.Epoch + int64(o.For)
+	end := checkers.Epoch + int64(o.length())
 	for ctx.Err() == nil && w.step(end) {
 	}
 	w.now, w.over = end, true
@@ -181,7 +192,7 @@ func Run(ctx context.Context, g *Guest, o Options) (*Result, error) {
 	w.history = append(w.history, notes...)
 	slices.SortStableFunc(w.history, func(a, b checkers.Entry) int { return cmp.Compare(a.At, b.At) })
 	return &Result{Hash: w.trace.String(), Lines: w.trace.lines, History: w.history, Violations: broken,
-		Faults: w.count, Script: w.script, Simulated: o.For, Took: time.Since(began), machines: w.machines}, ctx.Err()
+		Faults: w.count, Script: w.script, Simulated: o.length(), Took: time.Since(began), machines: w.machines}, ctx.Err()
 }
 
 func (w *World) stream(purpose string) *rand.Rand { return stream(w.options.Seed, purpose) }
@@ -229,7 +240,7 @@ func (w *World) build() {
 	}
 	clients.env = append(clients.env, [][2]string{{"SIM_ROLE", "clients"}, {"SIM_NODES", strings.Join(addresses, " ")},
 		{"SIM_CALLERS", strconv.Itoa(w.options.Callers)}, {"SIM_CALLS", strconv.Itoa(w.options.Calls)},
-		{"SIM_UNTIL", strconv.FormatInt(w.until, 10)}, {"SIM_END", strconv.FormatInt(checkers.Epoch+int64(w.options.For), 10)}}...)
+		{"SIM_UNTIL", strconv.FormatInt(w.until, 10)}, {"SIM_END", strconv.FormatInt(checkers.Epoch+int64(w.options.length()), 10)}}...)
 }
 
 // leastCPUs is what each node has at least.
@@ -367,7 +378,7 @@ func (w *World) again(m *machine) {
 		return
 	}
 	w.at(w.now+m.downFor, func() {
-		if !m.running && !m.leaving && w.now < checkers.Epoch+int64(w.options.For) {
+		if !m.running && !m.leaving && w.now < checkers.Epoch+int64(w.options.length()) {
 			if m.discard {
 				m.discard = false
 				m.disk.wipe()

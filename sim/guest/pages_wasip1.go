@@ -67,7 +67,9 @@ func (p *page) open(ctx context.Context, address string) {
 			return
 		}
 	}
-	for p.receive(ctx, conn) {
+	// Without a close frame, the node would keep the visit for a page that reconnects.
+	defer context.AfterFunc(ctx, func() { _ = conn.Close(websocket.StatusGoingAway, "") })() // the node may be gone
+	for p.receive(context.WithoutCancel(ctx), conn) {
 	}
 }
 

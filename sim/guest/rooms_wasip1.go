@@ -25,8 +25,8 @@ const (
 	writeGap   = 100 * time.Millisecond // between the writes of a round
 	shortVisit = 400 * time.Millisecond
 	// roomsSettle is how long after the last fault each page must have its last result. A node that was suspended
-	// just before can take 8 s of it.
-	roomsSettle = 14 * time.Second
+	// just before can take 8 s of it, and its visits then last another 15 s.
+	roomsSettle = 30 * time.Second
 )
 
 // sharedRooms have several pages. With three shards, each belongs to another one.

@@ -13,7 +13,7 @@ import (
 const (
 	repeatOneIn = 3 // commands
 	// repeatDelay is the longest delay. A hub corrects the visits of an actor for two seconds after its last page.
-	repeatDelay = 4 * time.Second
+	repeatDelay = 6 * time.Second
 	replayedAge = time.Second // a replica that applies an older entry is catching up
 )
 
