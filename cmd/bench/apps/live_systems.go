@@ -136,7 +136,7 @@ type audience struct {
 
 const (
 	dialers         = 32
-	pagesPerAddress = 20_000 // fewer than the ports of one local address
+	pagesPerAddress = 1_000 // the kernel finds a free port slowly once a local address has used many
 )
 
 var runMember = regexp.MustCompile(`"run": ?"([^"]*)"`)
@@ -147,7 +147,7 @@ func inRoom(room string) func(int) []string { return func(int) []string { return
 func (s *pushSystem) gather(ctx context.Context, n int, what string, rooms func(page int) []string) (*audience, error) {
 	a := &audience{pages: make([]*websocket.Conn, n)}
 	err := harness.Parallel(dialers, n, func(i int) error {
-		dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(1+i/pagesPerAddress))}}
+		dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i/pagesPerAddress%250))}}
 		page, _, err := websocket.Dial(ctx, s.url, &websocket.DialOptions{HTTPClient: &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}}) //nolint:bodyclose // Dial closes it
 		if err != nil {
 			return err
