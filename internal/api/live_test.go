@@ -284,8 +284,8 @@ func TestAViewThatAsksForItsCallerIsPrivate(t *testing.T) {
 			ada.await(`["ada",` + state)
 			bob.await(`["bob",` + state)
 		}
-		ada.neverGot("bob")
-		bob.neverGot("ada")
+		ada.neverGot(`"bob"`)
+		bob.neverGot(`"ada"`) // without quotes, it can be part of a scope's hash
 		ada.neverGot(`[""`)
 	}
 }
@@ -321,6 +321,30 @@ func TestErrorsReplaceTheValueUntilTheNextChange(t *testing.T) {
 	p.neverGot("last")
 	s.answers(tokenOf("admin"), "Objects/Delete", `{"kind": "KIND_SOCKET", "name": "game.Room.view"}`, 200, "")
 	p.await(`"unauthenticated"`)
+}
+
+func TestAViewIsStaleWhileItsRunIsLate(t *testing.T) {
+	t.Parallel() // it waits for five seconds
+	s := newGame(t)
+	p := s.open(s.token("ada", "")).view(1, "view")
+	p.await(`{"n":0}`)
+	late, end := context.WithCancel(t.Context())
+	s.duringRun.Store(new(func() { <-late.Done() }))
+	s.set(`{"n":1}`)
+	p.await(`{"id":1,"stale":true}`)
+	end()
+	p.await(`{"id":1,"stale":false}`)
+}
+
+func TestASubscriptionEndsWhenItsTokenExpires(t *testing.T) {
+	t.Parallel() // it waits for two seconds
+	s := newGame(t)
+	long, short := s.open(s.token("bob", "")).view(1, "view"), s.open("")
+	long.await(`{"n":0}`)
+	short.send(`{"op": "token", "handle": 1, "token": %q}`, s.token("ada", `, "lifetime": 2000`))
+	short.view(1, "view").await(`{"id":1,"error":{"code":"unauthenticated"`)
+	s.set(`{"n":1}`)
+	long.await(`{"n":1}`)
 }
 
 func TestAFailedMethodRunsAgainWithoutAChange(t *testing.T) {

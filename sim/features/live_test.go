@@ -117,11 +117,11 @@ func TestLiveActorsInEachLanguage(t *testing.T) {
 			t.Errorf("%s: the metrics are %s", app, got)
 		}
 	}
-	checkSubscriptionsEndInTime(m, l)
+	checkEndsOfVisits(m, l)
 }
 
-// checkSubscriptionsEndInTime revokes the creator of one page's token, and erases the actor of another page.
-func checkSubscriptionsEndInTime(m goModule, l *lab) {
+// checkEndsOfVisits revokes the creator of one page's token, erases the actor of another page, and restarts the node.
+func checkEndsOfVisits(m goModule, l *lab) {
 	l.CLI("add", "user", "-n", "web", "--service")
 	l.CLI("add", "privilege", "-u", "web", "-n", "RUN_TASK", "--on", "halls")
 	const create = "flowcli token add --actor halls.Room/study --methods view --visit --subject "
@@ -148,4 +148,10 @@ func checkSubscriptionsEndInTime(m goModule, l *lab) {
 	ada.awaitView("+adaada +bobbob -bob/ada")
 	endsAfter(ada, "the actor was erased", "erase", "--actor", "halls.Room/study", "--reason", "test", "--yes")
 	open(create + "cy").awaitView("+cycy/cy") // no hook has run for ada
+
+	// A restart runs no hook for a user who returns. The view waits until the earlier visit has expired.
+	l.Must(l.Network.Nodes[0].Stop())
+	l.Must(l.Network.Nodes[0].Start())
+	l.AwaitReady()
+	open(create + "cy").awaitView("+cycy/cy")
 }

@@ -1,8 +1,10 @@
 package guard
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
@@ -27,6 +29,10 @@ type grant struct {
 	changed  <-chan struct{} // closed if the model has changed since the last check
 	checking bool
 	uses     map[*use]struct{} // never empty
+
+	// No token expires before validUntil, in microseconds, while validKey is current. It is 0 if that is unknown.
+	validUntil int64
+	validKey   []byte
 }
 
 type use struct {
@@ -50,6 +56,7 @@ func (r *retained) add(h *Holder, access string, changed <-chan struct{}, lost f
 	} else if isClosed(changed) {
 		g.changed = changed
 	}
+	g.validUntil = 0
 	if g.uses[u] = struct{}{}; r.timer == nil {
 		r.timer = time.AfterFunc(scopedRecheck, func() { r.recheck(h.guard) })
 	}
@@ -75,18 +82,23 @@ func (r *retained) recheck(guard *Guard) {
 	ended := map[*use]error{}
 	r.mu.Lock()
 	for key, g := range r.grants {
-		var valid *Holder
-		for u := range g.uses {
-			if err := u.holder.checkExpiryAt(now, currentKey); err != nil {
-				ended[u] = err
-				r.remove(key, g, u)
-			} else {
-				valid = u.holder
+		if now.UnixMicro() >= g.validUntil || !bytes.Equal(g.validKey, currentKey) {
+			g.validUntil, g.validKey = math.MaxInt64, currentKey
+			for u := range g.uses {
+				if err := u.holder.checkExpiryAt(now, currentKey); err != nil {
+					ended[u] = err
+					r.remove(key, g, u)
+				} else {
+					g.validUntil = min(g.validUntil, u.holder.caller.scoped.Ends)
+				}
 			}
 		}
-		if valid != nil && !g.checking {
-			g.checking = true
-			go r.recheckGrant(key, g, valid) // it has a timeout
+		for u := range g.uses { // any holder will do
+			if !g.checking {
+				g.checking = true
+				go r.recheckGrant(key, g, u.holder) // it has a timeout
+			}
+			break
 		}
 	}
 	if len(r.grants) > 0 {

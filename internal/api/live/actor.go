@@ -93,6 +93,7 @@ func (a *actor) isNeeded() bool {
 		return true
 	}
 	a.follower.leave()
+	a.hub.setUnconfirmed(&a.checkingSince, time.Time{})
 	delete(a.hub.actors, a.Actor)
 	return false
 }
@@ -103,7 +104,8 @@ func (a *actor) check() error {
 	var number uint64
 	h.locked(func() {
 		a.begun++
-		number, a.checkingSince = a.begun, earliest(a.checkingSince, began)
+		number = a.begun
+		h.setUnconfirmed(&a.checkingSince, earliest(a.checkingSince, began))
 	})
 	ctx, cancel := context.WithTimeout(h.ctx, queryTimeout)
 	defer cancel()
@@ -127,7 +129,8 @@ func (a *actor) check() error {
 		a.end(ErrErased)
 	}
 	isDeployed := a.stored != nil && a.stored.Commit != found.Commit
-	a.checked, a.version, a.stored, a.checkedAt, a.checkingSince = number, versionOf(found, response.Index), found, began, time.Time{}
+	a.checked, a.version, a.stored, a.checkedAt = number, versionOf(found, response.Index), found, began
+	h.setUnconfirmed(&a.checkingSince, time.Time{})
 	for _, g := range a.groups {
 		if isDeployed {
 			g.restart(false)

@@ -61,6 +61,8 @@ type Hub struct {
 	senders map[messages.GroupID]*sender
 	sources map[string]*source
 
+	unconfirmed map[*time.Time]struct{} // the fields of setUnconfirmed that are not zero
+
 	followsModel bool
 	commands     uint64 // the number of the last ChangeVisits
 }
@@ -68,7 +70,8 @@ type Hub struct {
 // New returns a hub. The caller must call Close.
 func New(config Config) *Hub {
 	h := &Hub{config: config, server: string(config.Node) + "/" + rand.Text()[:10], feeds: map[feedKey]*feed{}, actors: map[Actor]*actor{},
-		sockets: map[string]*socket{}, slots: map[string]*slots{}, senders: map[messages.GroupID]*sender{}, sources: map[string]*source{}}
+		sockets: map[string]*socket{}, slots: map[string]*slots{}, senders: map[messages.GroupID]*sender{}, sources: map[string]*source{},
+		unconfirmed: map[*time.Time]struct{}{}}
 	h.ctx, h.cancel = context.WithCancel(context.Background())
 	return h
 }

@@ -54,11 +54,13 @@ func (p *source) remove(s *Subscription) {
 func (p *source) unconfirmedSince() time.Time { return p.readingSince }
 
 func (p *source) run(ctx context.Context, read Reader) {
+	defer p.hub.locked(func() { p.hub.setUnconfirmed(&p.readingSince, time.Time{}) })
 	for rest := time.Duration(0); wake.After(ctx, rest/5) && awaitSignal(ctx, p.due, rest-rest/5); {
 		var number uint64
 		p.hub.locked(func() {
 			p.begun++
-			number, p.readingSince = p.begun, earliest(p.readingSince, time.Now())
+			number = p.begun
+			p.hub.setUnconfirmed(&p.readingSince, earliest(p.readingSince, time.Now()))
 		})
 		result := new(Result)
 		result.Value, result.Last, rest, result.Err = read(ctx)
@@ -68,7 +70,7 @@ func (p *source) run(ctx context.Context, read Reader) {
 		result.Last = result.Last || result.Err != nil
 		result.sealed()
 		p.hub.locked(func() {
-			p.readingSince = time.Time{}
+			p.hub.setUnconfirmed(&p.readingSince, time.Time{})
 			p.publish(result, number)
 		})
 	}

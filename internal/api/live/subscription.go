@@ -69,6 +69,32 @@ func (s *Subscription) IsStale(now time.Time) bool {
 	return !since.IsZero() && now.Sub(since) >= staleAfter
 }
 
+// MayBeStale reports false only if no subscription is stale. It is much cheaper than asking each.
+func (h *Hub) MayBeStale(now time.Time) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for since := range h.unconfirmed {
+		if now.Sub(*since) >= staleAfter {
+			return true
+		}
+	}
+	for _, f := range h.feeds {
+		if now.Sub(f.confirmed) >= staleAfter {
+			return true
+		}
+	}
+	return false
+}
+
+// setUnconfirmed changes a field on which a publisher's unconfirmedSince depends. The caller holds the lock.
+func (h *Hub) setUnconfirmed(field *time.Time, since time.Time) {
+	if *field = since; since.IsZero() {
+		delete(h.unconfirmed, field)
+	} else {
+		h.unconfirmed[field] = struct{}{}
+	}
+}
+
 // Close ends the subscription. It can be called more than once.
 func (s *Subscription) Close() { s.hub.locked(s.detach) }
 

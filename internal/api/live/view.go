@@ -165,10 +165,13 @@ func (v *view) close() {
 
 func (v *view) stop() {
 	v.isClosed, v.result = true, nil
+	v.setStale(time.Time{})
 	if v.cancel(); v.linger != nil {
 		v.linger.Stop()
 	}
 }
+
+func (v *view) setStale(since time.Time) { v.group.actor.hub.setUnconfirmed(&v.staleSince, since) }
 
 func (v *view) unconfirmedSince() time.Time {
 	return earliest(v.staleSince, v.group.actor.unconfirmedSince())
@@ -181,7 +184,7 @@ func (v *view) follow() {
 	case v.noted == a.version:
 		v.confirm(a.checked)
 	default:
-		v.staleSince = earliest(v.staleSince, time.Now())
+		v.setStale(earliest(v.staleSince, time.Now()))
 		wake.Up(v.due)
 	}
 }
@@ -229,9 +232,10 @@ func (v *view) finish(result *Result, shareable bool, version string, check uint
 	case !g.isPrivate && !shareable && !plant.On(plant.PrivateShared):
 		g.restart(true)
 	default:
-		v.noted, v.staleSince = version, time.Time{}
-		if version != g.actor.version {
-			v.staleSince = began
+		if v.noted = version; version == g.actor.version {
+			v.setStale(time.Time{})
+		} else {
+			v.setStale(began)
 		}
 		v.publish(result, check)
 		v.follow()

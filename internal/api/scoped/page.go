@@ -52,6 +52,7 @@ type page struct {
 	visits        map[visitKey]*visit
 	unusedSince   time.Time     // zero while there are subscriptions
 	grace         time.Duration // of the visits that end from now on
+	hasStale      bool          // a subscription was stale at the last check
 }
 
 // A handle is the current token of one open() in the page.
@@ -204,7 +205,8 @@ func (p *page) showPresence(h *handle, value []byte) {
 }
 
 // tick closes a page that is unused, blocked or silent. Otherwise it sends the frames that depend on time.
-func (p *page) tick(now time.Time) {
+// mayBeStale is the result of Hub.MayBeStale.
+func (p *page) tick(now time.Time, mayBeStale bool) {
 	age, isWriting := p.out.state(now)
 	silence := now.Sub(p.opened) - time.Duration(p.heard.Load())
 	p.mu.Lock()
@@ -217,17 +219,26 @@ func (p *page) tick(now time.Time) {
 	if isBlocked := isWriting && age >= sweepInterval; isBlocked {
 		return
 	}
-	for _, s := range p.subscriptions {
-		if isStale := s.isStale(now); isStale != s.wasStale {
-			s.wasStale = isStale
-			p.out.send(toJSON(subscriptionFrame{ID: s.id, Stale: &isStale}))
-		}
+	if mayBeStale || p.hasStale {
+		p.sendStaleness(now)
 	}
 	if age >= pageHeartbeat {
 		p.out.send(heartbeatFrame)
 	}
 	if silence >= pingAfter && p.isPinging.CompareAndSwap(false, true) {
 		go p.ping() // it ends when the page is closed
+	}
+}
+
+// sendStaleness reports the subscriptions that have become stale or current. The caller holds p.mu.
+func (p *page) sendStaleness(now time.Time) {
+	p.hasStale = false
+	for _, s := range p.subscriptions {
+		if isStale := s.isStale(now); isStale != s.wasStale {
+			s.wasStale = isStale
+			p.out.send(toJSON(subscriptionFrame{ID: s.id, Stale: new(isStale)}))
+		}
+		p.hasStale = p.hasStale || s.wasStale
 	}
 }
 

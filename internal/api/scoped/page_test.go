@@ -15,7 +15,7 @@ func TestAPageIsClosedAfterThirtyBlockedOrSilentSeconds(t *testing.T) {
 		p := &page{opened: now.Add(-c.silent)}
 		p.ctx, p.cancel = context.WithCancel(t.Context())
 		p.out.page, p.out.isWriting, p.out.began = p, true, now.Add(-c.blocked)
-		if p.tick(now); (p.ctx.Err() != nil) != c.isClosed {
+		if p.tick(now, false); (p.ctx.Err() != nil) != c.isClosed {
 			t.Errorf("%+v: the page's state is %v", c, p.ctx.Err())
 		}
 	}

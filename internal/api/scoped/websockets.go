@@ -114,8 +114,9 @@ func (s *Service) isClosing() bool {
 func (s *Service) sweep(ctx context.Context) {
 	for wake.After(ctx, sweepInterval) {
 		now := time.Now()
+		mayBeStale := s.backend.Hub.MayBeStale(now)
 		for _, p := range s.pages.list() {
-			p.tick(now)
+			p.tick(now, mayBeStale)
 		}
 	}
 }

@@ -72,6 +72,19 @@ func TestEndedCallsGoToSinksInTheOrderOfTheirEnds(t *testing.T) {
 	}
 }
 
+func TestAStoredRunOfALiveReadReachesNoSink(t *testing.T) {
+	w := NewWorld(t)
+	w.Grant("n/1", "0", 10)
+	w.Method("view", messages.FunctionKind_FUNCTION_READONLY_METHOD, into("pg"))
+	live := EnqueueOf("view", "live")
+	live.Tags = []string{messages.LiveTag}
+	w.Ok(Starts(w.Do(live))[0])
+	w.Ok(w.Invoke("view", "plain", "plain")[0])
+	if got := shipped(w, "pg", "view", 9); !slices.Equal(got, []string{`"plain"`}) {
+		t.Errorf("the sink got %v", got)
+	}
+}
+
 func TestStaleSinkProgressIsIgnored(t *testing.T) {
 	w := NewWorld(t)
 	w.Socket("A", into("pg"))
