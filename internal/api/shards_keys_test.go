@@ -77,10 +77,11 @@ func TestAHeldBackKeyIsListedExplainedAndEditedWhereItIs(t *testing.T) {
 		t.Errorf("the idempotency key of call %s has created %s", first, again)
 	}
 	second := s.submitFor(tenant, "second")
-	if why := s.Explain(second); why.Cause != "moving" || partitionOf(second) != 2 {
-		t.Errorf("call %s waits because of %v, want the move to partition 2", second, why)
+	if why := s.Explain(second); why.Cause != "moving" || partitionOf(second) != 2 || why.Behind != first || !strings.Contains(why.Text, "--resume") {
+		t.Errorf("call %s waits because of %v, want the move to partition 2 behind the paused call", second, why)
 	}
 	s.expect("Mailboxes/List", fmt.Sprintf(`{"socket": "shop.echo", "key": %q}`, tenant), 200, `"waiting":"2"`, `"paused":true`)
+	s.expect("Mailboxes/List", `{"socket": "shop.echo"}`, 200, `"waiting":"2"`, `"paused":true`)
 	s.expect("Objects/ListShards", `{"processor": "shop"}`, 200, fmt.Sprintf(`"keyedSockets":[{"heldBack":[%q]`, tenant))
 
 	s.Grant("shop", 1)

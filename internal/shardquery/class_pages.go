@@ -187,19 +187,22 @@ func (p *shardPages) actorsByID(ids []string) (found []*messages.ActorInfo) {
 }
 
 // Mailboxes returns a page of the mailboxes of all shards. q must name a socket of the class, and no key.
-func (c Class) Mailboxes(ctx context.Context, query Query, q *messages.ListMailboxesRequest) (*messages.ListMailboxesResponse, error) {
+// It also returns the partition that has each mailbox.
+func (c Class) Mailboxes(ctx context.Context, query Query, q *messages.ListMailboxesRequest) (_ *messages.ListMailboxesResponse, from map[*messages.Mailbox]messages.GroupID, _ error) {
 	pages, err := c.readPages(ctx, query, &messages.QueryRequest{Query: &messages.QueryRequest_Mailboxes{Mailboxes: q}})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	from = map[*messages.Mailbox]messages.GroupID{}
 	m := merger[*messages.Mailbox]{rows: map[string]row[*messages.Mailbox]{}}
 	for i, r := range pages.responses {
 		for _, box := range r.GetMailboxes().GetMailboxes() {
+			from[box] = pages.partition(i)
 			m.add(box.Key, row[*messages.Mailbox]{box, OrderOf(box.Key), shard.KeyToken(box.Key), pages.partition(i) == c.Owner(box.Key)})
 		}
 		m.endsAt(r.GetMailboxes().GetNextPageToken(), OrderOf)
 	}
 	merged := new(messages.ListMailboxesResponse)
 	merged.Mailboxes, merged.NextPageToken = m.page(q.Rows, func(*messages.Mailbox) int { return 0 })
-	return merged, nil
+	return merged, from, nil
 }

@@ -101,7 +101,7 @@ func (c *cycleSearch) blockers(ctx context.Context, id messages.CallID) (ids []m
 	return ids, anyReleases, err
 }
 
-// explainMoving names the call that keeps a moving actor at its former owner.
+// explainMoving names the call that keeps a moving actor or key at its former owner.
 func (s *Service) explainMoving(ctx context.Context, id messages.CallID, why *messages.Explanation) error {
 	if why.Cause != partition.Moving {
 		return nil
@@ -110,16 +110,31 @@ func (s *Service) explainMoving(ctx context.Context, id messages.CallID, why *me
 	if err != nil {
 		return err
 	}
-	holders, err := s.holders(ctx, call)
-	if len(holders) > 0 {
-		why.Behind = holders[0].String()
-		why.Text += fmt.Sprintf(", and arrives after call %s has ended", why.Behind)
+	mailboxes, err := s.mailboxesOf(ctx, call)
+	for _, m := range mailboxes {
+		if blockers := append(slices.Clone(m.Holders), m.Next); blockers[0] != "" {
+			why.Behind = blockers[0]
+			why.Text += fmt.Sprintf(", and arrives after call %s has ended", why.Behind)
+			if m.Paused && m.Waiting > 0 {
+				why.Text += fmt.Sprintf("; its mailbox is paused, so run: flowcli update mailbox %s %q --resume", call.Name, call.MailboxKey)
+			}
+			break
+		}
 	}
 	return err
 }
 
 // holders returns the calls that keep a call's actor or key in any shard.
 func (s *Service) holders(ctx context.Context, call *messages.Call) (ids []messages.CallID, _ error) {
+	mailboxes, err := s.mailboxesOf(ctx, call)
+	for _, m := range mailboxes {
+		ids = append(ids, parseIDs(m.Holders...)...)
+	}
+	return ids, err
+}
+
+// mailboxesOf returns what each shard has of the mailbox of a call's actor or key.
+func (s *Service) mailboxesOf(ctx context.Context, call *messages.Call) (all []*messages.Mailbox, _ error) {
 	var socket *messages.Object
 	err := s.reads.View(ctx, func(view kv.View, _ uint64) error {
 		socket, _ = model.Get(view, messages.Kind_KIND_SOCKET, call.Socket)
@@ -138,11 +153,9 @@ func (s *Service) holders(ctx context.Context, call *messages.Call) (ids []messa
 	responses, err := shardquery.Each(ctx, ifPresent, socket.GetSocket(), &messages.QueryRequest{
 		Query: &messages.QueryRequest_Mailboxes{Mailboxes: &messages.ListMailboxesRequest{Socket: call.Socket, Key: &call.MailboxKey}}})
 	for _, response := range responses {
-		for _, mailbox := range response.GetMailboxes().GetMailboxes() {
-			ids = append(ids, parseIDs(mailbox.Holders...)...)
-		}
+		all = append(all, response.GetMailboxes().GetMailboxes()...)
 	}
-	return ids, err
+	return all, err
 }
 
 // children returns a call's open children in all partitions, or only those that block it. It returns none if its

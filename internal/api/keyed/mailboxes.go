@@ -136,12 +136,23 @@ func (s *Mailboxes) page(ctx context.Context, socket *messages.Object, class *sh
 			found[0], err = s.withHeldCalls(ctx, *class, *q.Key, from, found[0])
 		}
 	default:
-		return class.Mailboxes(ctx, s.query, q)
+		return s.spreadPage(ctx, *class, q)
 	}
 	if response.GetMailboxes() == nil {
 		return &messages.ListMailboxesResponse{}, err
 	}
 	return response.Mailboxes, err
+}
+
+// spreadPage is page for the mailboxes of several shards.
+func (s *Mailboxes) spreadPage(ctx context.Context, class shardquery.Class, q *messages.ListMailboxesRequest) (*messages.ListMailboxesResponse, error) {
+	page, from, err := class.Mailboxes(ctx, s.query, q)
+	for i, m := range page.GetMailboxes() {
+		if page.Mailboxes[i], err = s.withHeldCalls(ctx, class, m.Key, from[m], m); err != nil {
+			return nil, err
+		}
+	}
+	return page, err
 }
 
 // withHeldCalls completes the mailbox of an actor or key that has not moved yet with the calls that wait in its new

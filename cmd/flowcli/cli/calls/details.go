@@ -132,7 +132,7 @@ func PrintDetails(c *cli.CLI, call *messages.CallInfo, parts Parts) {
 	if call.Cost != nil {
 		section("Cost", strconv.FormatInt(call.GetCost(), 10))
 	}
-	section("Follows call", call.Leader)
+	section(leaderTitle(call), call.Leader)
 	if parts.Log {
 		section("Commit", call.Commit)
 	}
@@ -166,4 +166,13 @@ func argumentsText(a *messages.Arguments) string {
 		list = append(list, value.Name+"="+string(value.Value))
 	}
 	return strings.Join(list, ", ")
+}
+
+// leaderTitle says how a call depends on its leader. One in another shard is the target of a relay.
+func leaderTitle(call *messages.CallInfo) string {
+	id, _ := messages.ParseCallID(call.Id) // an invalid ID has partition 0
+	if leader, err := messages.ParseCallID(call.Leader); err == nil && leader.Partition() != id.Partition() {
+		return "Relayed to call"
+	}
+	return "Follows call"
 }

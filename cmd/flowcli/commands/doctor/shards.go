@@ -55,7 +55,7 @@ func examineMoves(processors []*messages.Object, list shardLister) (findings []F
 		}
 		for _, class := range view.Moves(found) {
 			subject, members := view.Movers(class)
-			if class.Socket == "" {
+			if class.Socket == "" && !strings.Contains(class.Class, ".") { // the class of an app has its full name
 				subject = "class " + o.Name + "." + class.Class
 			}
 			if len(class.LowSpace) > 0 {

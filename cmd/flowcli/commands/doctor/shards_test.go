@@ -71,6 +71,18 @@ func TestAMoveThatWaitsForDiskSpaceIsReportedImmediately(t *testing.T) {
 	}
 }
 
+func TestAMoveNamesItsClassAsOtherCommandsDo(t *testing.T) {
+	shop := &messages.Object{Name: "shop", Spec: &messages.Object_Processor{Processor: &messages.Processor{ShardPartitions: []uint32{1, 2}}}}
+	for _, class := range []string{"Cart", "shop.Cart"} { // of a module, and of an app
+		findings := examineMoves([]*messages.Object{shop}, func(*messages.Object) *messages.ListShardsResponse {
+			return &messages.ListShardsResponse{Classes: []*messages.ClassShards{{Class: class, HeldBackFor: 90_000}}}
+		})
+		if len(findings) != 1 || findings[0].What != "class shop.Cart" {
+			t.Errorf("got %v, want a finding for the class shop.Cart", findings)
+		}
+	}
+}
+
 func TestOnlyAMoveThatDoesNotAdvanceIsReported(t *testing.T) {
 	shop := &messages.Object{Name: "shop", Spec: &messages.Object_Processor{Processor: &messages.Processor{ShardPartitions: []uint32{1, 2}}}}
 	findings := examineMoves([]*messages.Object{shop}, func(*messages.Object) *messages.ListShardsResponse {
