@@ -186,6 +186,9 @@ func (w *limitedNetwork) order(load workload) request {
 			m.Positional = []string{strconv.Quote(strconv.Itoa(rand.IntN(load.keys)))}
 		}
 		m.Positional = append(m.Positional, harness.UniquePayload(orderBytes))
+		if load.byName {
+			m.Data, m.Positional = new(fmt.Sprintf(`{"tenant":%s,"order":%s}`, m.Positional[0], m.Positional[1])), nil
+		}
 		ctx, cancel := context.WithTimeout(ctx, time.Minute)
 		defer cancel()
 		call, err := w.Clients[caller%w.servers].Call(ctx, m)

@@ -36,6 +36,7 @@ var layouts = []layout{
 type workload struct {
 	name, socket string
 	keys         int    // the number of actors or tenants, of which the first argument names one; 0 for none
+	byName       bool   // the function takes the named arguments tenant and order
 	fromSource   bool   // a Kafka source makes the calls
 	target       string // replaces that of shards to three
 }
@@ -45,7 +46,7 @@ var methods = workload{name: "methods", socket: "orders.Customer.buy", keys: cus
 var workloads = []workload{
 	{name: "tasks", socket: "orders.price"},
 	methods,
-	{name: "tenants", socket: "orders.quote", keys: 1000, target: " (target 200%)"},
+	{name: "tenants", socket: "orders.quote", keys: 1000, byName: true, target: " (target 200%)"},
 	{name: "steps", socket: "orders.fulfil"},
 	{name: "limited", socket: "orders.checkout", target: " (target 180%)"},
 	{name: "source", socket: methods.socket, keys: customers, fromSource: true},
