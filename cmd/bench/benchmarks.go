@@ -75,6 +75,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	calls.MorePartitions,
 	topology.SixServers,
 	topology.NineServers,
+	topology.TopicShards,
 	topology.MovingActors,
 	topology.BusyProcessors,
 	topology.OneBusyShard,

@@ -47,7 +47,7 @@ func StoredBatches(ctx context.Context, o harness.Options, dir string, r *report
 
 // numberedCalls keeps calls in flight, and checks that each returns its own number.
 func numberedCalls(ctx context.Context, o harness.Options, w *harness.Network, socket string) report.Figure {
-	before := w.CPUTime() + w.WorkersCPU()
+	before, profiled := w.CPUTime()+w.WorkersCPU(), w.Profiles.Take(ctx, socket, o.Each)
 	f := harness.ClosedLoop(ctx, batchInFlight, o.Each, 1, func(ctx context.Context, caller int) error {
 		data := strconv.Itoa(caller)
 		call, err := w.Clients[0].Call(ctx, &messages.RunRequest{Socket: socket, Data: &data})
@@ -57,5 +57,8 @@ func numberedCalls(ctx context.Context, o harness.Options, w *harness.Network, s
 		return err
 	})
 	f.What, f.CPU = socket, float64((w.CPUTime()+w.WorkersCPU()-before).Microseconds())/float64(max(f.Done, 1))
+	if err := profiled(); err != nil {
+		f.Failed, f.Error = f.Failed+1, err.Error()
+	}
 	return f
 }

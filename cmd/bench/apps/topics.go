@@ -2,10 +2,12 @@ package apps
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"slices"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/elasticcode/flow/cmd/bench/harness"
@@ -25,20 +27,17 @@ type topicBench struct {
 	harness.Options
 }
 
-// Topics measures what publishing costs, how shards raise the rate into actors, and whether a subscriber's
-// backlog delays another. Each runs only on request.
+// Topics measures what publishing costs, and whether a subscriber's backlog delays another. Each runs only on
+// request.
 func Topics(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
 	for _, row := range []struct {
 		name    string
-		nodes   int
 		measure func(topicBench, context.Context) error
-	}{{"topic costs", 1, topicBench.costs}, {"topic shards", 3, topicBench.shards}, {"topic backlog", 1, topicBench.backlog}} {
+	}{{"topic costs", topicBench.costs}, {"topic backlog", topicBench.backlog}} {
 		if !o.Requests(row.name) {
 			continue
 		}
-		own := o
-		own.Flags = slices.Concat(o.Flags, []string{"--partitions", "3"})
-		w, err := harness.StartNetwork(ctx, own, filepath.Join(dir, row.name), row.nodes)
+		w, err := harness.StartNetwork(ctx, o, filepath.Join(dir, strings.ReplaceAll(row.name, " ", "-")), 1)
 		if err != nil {
 			return err
 		}
@@ -59,21 +58,25 @@ func (b topicBench) publish(ctx context.Context, topic, key string) (*messages.P
 	return b.Clients[0].Publish(ctx, &messages.PublishRequest{Queue: topic, Topic: true, RoutingKey: key, Data: topicMessage()})
 }
 
-// drained repeats a send, and waits for the calls. It returns the nodes' CPU time for each send, and their rate.
-func (b topicBench) drained(ctx context.Context, send func(context.Context) error) (micros, rate float64, err error) {
-	before, began := b.CPUTime(), time.Now()
-	f := harness.ClosedLoop(ctx, topicInFlight, b.Each, 1, func(ctx context.Context, _ int) error { return send(ctx) })
+// drained repeats a send, and waits for the calls. It returns the node's CPU time for each send.
+func (b topicBench) drained(ctx context.Context, send func(context.Context) error) (micros float64, err error) {
+	var sent atomic.Int64 // the figure omits the warm-up
+	before := b.CPUTime()
+	f := harness.ClosedLoop(ctx, topicInFlight, b.Each, 1, func(ctx context.Context, _ int) error {
+		sent.Add(1)
+		return send(ctx)
+	})
 	if f.Failed > 0 {
-		return 0, 0, fmt.Errorf("a send failed: %s", f.Error)
+		return 0, fmt.Errorf("a send failed: %s", f.Error)
 	}
 	for open := true; open && err == nil; err = harness.Pause(ctx, 20*time.Millisecond) {
 		page, err := b.Clients[0].ListCalls(ctx, &messages.ListCallsRequest{Unfinished: true, Rows: 1, NoTotal: true})
 		if err != nil {
-			return 0, 0, err
+			return 0, err
 		}
 		open = len(page.Calls) > 0
 	}
-	return float64((b.CPUTime() - before).Microseconds()) / float64(f.Done), float64(f.Done) / time.Since(began).Seconds(), err
+	return float64((b.CPUTime() - before).Microseconds()) / float64(sent.Load()), err
 }
 
 func (b topicBench) publishing(topic string) func(context.Context) error {
@@ -91,8 +94,9 @@ func (b topicBench) costs(ctx context.Context) error {
 	var costs [3][]float64
 	for range 1 + topicRounds {
 		for i, send := range []func(context.Context) error{submit, b.publishing("one"), b.publishing("four")} {
-			micros, _, err := b.drained(ctx, send)
-			if err != nil {
+			profiled := b.Network.Profiles.Take(ctx, fmt.Sprint("topic costs ", i), b.Each)
+			micros, err := b.drained(ctx, send)
+			if err := errors.Join(err, profiled()); err != nil {
 				return err
 			}
 			costs[i] = append(costs[i], micros)
@@ -104,28 +108,12 @@ func (b topicBench) costs(ctx context.Context) error {
 	return nil
 }
 
-func (b topicBench) shards(ctx context.Context) error {
-	var rates [2]float64
-	for i, shards := range []string{"1", "3"} {
-		if out, err := b.flowcli(ctx, "update", "processor", "topics", "--shards", shards).CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
-		}
-		for range 2 { // the first load creates the actors, or waits for their move
-			var err error
-			if _, rates[i], err = b.drained(ctx, b.publishing("eight")); err != nil {
-				return err
-			}
-		}
-	}
-	b.report.AddRatio("messages per second into actors of eight classes, three shards / one", rates[1], rates[0])
-	return nil
-}
-
 // backlog compares the time until the subscriber fast has finished, with and without Options.Buffered calls of stuck.
 func (b topicBench) backlog(ctx context.Context) error {
 	latency := func(key string) report.Figure {
 		return harness.ClosedLoop(ctx, bystanders, b.Each, 1, func(ctx context.Context, _ int) error {
-			response, err := b.publish(ctx, "pair", key)
+			// Without the field Topic, the response lists the calls.
+			response, err := b.Clients[0].Publish(ctx, &messages.PublishRequest{Queue: "pair", RoutingKey: key, Data: topicMessage()})
 			if err == nil {
 				_, err = b.Clients[0].Result(ctx, response.Calls[0].Id, time.Minute) // fast is the first by name
 			}
@@ -149,6 +137,9 @@ func (b topicBench) backlog(ctx context.Context) error {
 	if without.Failed+beside.Failed > 0 {
 		return fmt.Errorf("a message failed: %s%s", without.Error, beside.Error)
 	}
+	without.What, beside.What = "a subscriber alone", "a subscriber beside a backlog"
+	b.report.Add(1, without)
+	b.report.Add(1, beside)
 	b.report.AddRatio(fmt.Sprintf("a subscriber's p99, beside one with %d waiting calls / without it", b.Buffered), beside.P99, without.P99)
 	return nil
 }

@@ -137,7 +137,7 @@ func appName(i int) string { return fmt.Sprint("app", i+1) }
 func (w *limitedNetwork) deploy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, deployLimit)
 	defer cancel()
-	repository, err := goRepository(ctx, w.Network.Network, "orders")
+	repository, err := goRepository(ctx, w.Network.Network, cmp.Or(w.program, "orders"))
 	if err != nil {
 		return err
 	}
@@ -180,6 +180,9 @@ func (w *limitedNetwork) addPlacement(ctx context.Context, r *report.Report) err
 
 // order calls every app through every server, as clients behind a load balancer do.
 func (w *limitedNetwork) order(load workload) request {
+	if load.topic != "" {
+		return w.publish(load)
+	}
 	return func(ctx context.Context, caller int) error {
 		m := &messages.RunRequest{Socket: appName(caller/w.servers%w.apps) + "." + load.socket}
 		if load.keys > 0 {
@@ -194,6 +197,24 @@ func (w *limitedNetwork) order(load workload) request {
 		call, err := w.Clients[caller%w.servers].Call(ctx, m)
 		if want := strconv.Itoa(orderBytes - len(`""`)); err == nil && call.GetResult() != want {
 			err = fmt.Errorf("call %s is %s with result %s %v; want %s", call.GetId(), call.GetState(), call.GetResult(), call.GetError(), want)
+		}
+		return err
+	}
+}
+
+// publish sends a message, and waits for the call of a random subscriber, so that none can fall behind.
+func (w *limitedNetwork) publish(load workload) request {
+	return func(ctx context.Context, caller int) error {
+		ctx, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		c := w.Clients[caller%w.servers]
+		response, err := c.Publish(ctx, &messages.PublishRequest{Queue: load.topic, Data: new(fmt.Sprintf(`{"actor":%d}`, rand.IntN(load.keys)))})
+		if err != nil {
+			return err
+		}
+		call, err := c.Result(ctx, response.Calls[rand.IntN(len(response.Calls))].Id, time.Minute)
+		if err == nil && call.GetState() != "finished" {
+			err = fmt.Errorf("call %s is %s: %v", call.GetId(), call.GetState(), call.GetError())
 		}
 		return err
 	}

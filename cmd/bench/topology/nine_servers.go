@@ -19,6 +19,7 @@ type layout struct {
 	servers, apps, shards int
 	sparePartitions       int      // for later shards
 	flags                 []string // for each node
+	program               string   // in testdata; empty for orders
 	baseline              bool     // it runs the build in -base-bin
 }
 
@@ -38,6 +39,7 @@ type workload struct {
 	keys         int    // the number of actors or tenants, of which the first argument names one; 0 for none
 	byName       bool   // the function takes the named arguments tenant and order
 	fromSource   bool   // a Kafka source makes the calls
+	topic        string // if set, the load publishes to it instead
 	target       string // replaces that of shards to three
 }
 
@@ -81,6 +83,23 @@ func NineServers(ctx context.Context, o harness.Options, dir string, r *report.R
 	if err != nil {
 		return err
 	}
+	return compareLayouts(ctx, o, dir, rows, loads, r)
+}
+
+// TopicShards measures how shards raise the rate of messages into the actors of eight classes. It uses the rows
+// three and shards of NineServers, because shards add nothing without more CPUs.
+func TopicShards(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
+	if !o.Requests("topic shards") {
+		return nil
+	}
+	rows := slices.DeleteFunc(slices.Clone(layouts), func(l layout) bool { return l.row != "three" && l.row != "shards" })
+	for i := range rows {
+		rows[i].program = "topics"
+	}
+	return compareLayouts(ctx, o, dir, rows, []workload{{name: "messages", topic: "eight", keys: 1000, target: " (target 200%)"}}, r)
+}
+
+func compareLayouts(ctx context.Context, o harness.Options, dir string, rows []layout, loads []workload, r *report.Report) error {
 	rates := map[cell][]float64{} // by round
 	for round := range o.Rounds {
 		for _, l := range rows {
