@@ -125,6 +125,47 @@ func TestPruningASubscriberWithABacklogNeedsForce(t *testing.T) {
 	l.wantOrders([]int{2}, "books.bill")
 }
 
+const bidderCode = `
+from elasticcode import actor, readonly, subscribe, task
+
+@actor(retries=0)
+class Bidder:
+    def __init__(self):
+        self.cents = 0
+
+    @subscribe("auction.closed", actor="winner")
+    def won(self, sale: dict) -> None:
+        self.cents += sale["cents"]
+
+    @readonly
+    def owes(self) -> int:
+        return self.cents
+`
+
+func TestACorrectedMessageGoesToTheActorThatItNames(t *testing.T) {
+	l, _ := newBookshop(t, bidderCode)
+	for actor, edit := range map[string]struct{ message, flag, value string }{
+		"zoe": {`{"winner":"tom"}`, "--set", `sale={"winner":"zoe","cents":7}`},
+		"eve": {`{"cents":1}`, "--data", `{"winner":"eve","cents":7}`},
+		"ada": {`{"winner":"tom"}`, "--data", `["ada", {"winner":"ben","cents":7}]`},
+	} {
+		l.CLI("publish", "auction.closed", "-d", edit.message)
+		var letters []string
+		l.Until("the dead letter", soon, func() bool {
+			page, err := l.Client.ListDead(t.Context(), &messages.ListDeadRequest{})
+			l.Must(err)
+			for _, letter := range page.Letters {
+				letters = append(letters, letter.Call.Id)
+			}
+			return len(letters) > 0
+		})
+		l.CLI("dead", "edit", letters[0], edit.flag, edit.value)
+		l.CLI("dead", "redrive", letters[0])
+		l.Until(actor+" to get the message", soon, func() bool { return l.Run("books.Bidder.owes", strconv.Quote(actor), "finished").GetResult() == "7" })
+	}
+	l.WantResult("books.Bidder.owes", `"tom"`, "0")
+}
+
 // The commit has more calls than one command creates, so the topic's partition sends messages to itself.
 func TestALargeCommitReachesEachSubscriber(t *testing.T) {
 	const subscribers, count = 30, 150

@@ -171,7 +171,8 @@ func (s *Service) editOf(ctx context.Context, op string, letter *messages.DeadLe
 	} else if err != nil {
 		return nil, err
 	}
-	return edit, target.CheckArguments(op, to, edit.Arguments)
+	edit.Arguments, err = s.checkEdit(ctx, op, to, letter.Call.GetArguments(), edit.Arguments, data)
+	return edit, err
 }
 
 // RedriveDead redrives dead letters with one command per partition, or does a dry run.

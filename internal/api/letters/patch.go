@@ -11,7 +11,6 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/spread"
-	"github.com/elasticcode/flow/internal/api/target"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -73,7 +72,7 @@ func (s *Service) patch(ctx context.Context, op, id string, letter *messages.Dea
 	if edit.Arguments, err = patched(letter.Call.GetArguments(), to.ParameterNames(), set, unset); err != nil {
 		return messages.Errorf(messages.Invalid, op, "dead letter "+id, "%v", err)
 	}
-	if err := target.CheckArguments(op, to, edit.Arguments); err != nil || dry {
+	if edit.Arguments, err = s.checkEdit(ctx, op, to, letter.Call.GetArguments(), edit.Arguments, ""); err != nil || dry {
 		return err
 	}
 	group := messages.CallIDFrom(edit.Id).Partition()
