@@ -160,8 +160,8 @@ func TestACorrectedMessageGoesToTheActorThatItNames(t *testing.T) {
 			return len(letters) > 0
 		})
 		l.CLI("dead", "edit", letters[0], edit.flag, edit.value)
-		l.CLI("dead", "redrive", letters[0])
-		l.Until(actor+" to get the message", soon, func() bool { return l.Run("books.Bidder.owes", strconv.Quote(actor), "finished").GetResult() == "7" })
+		l.Ended(strings.TrimSpace(l.CLI("dead", "redrive", letters[0])), "finished")
+		l.WantResult("books.Bidder.owes", strconv.Quote(actor), "7")
 	}
 	l.WantResult("books.Bidder.owes", `"tom"`, "0")
 }
@@ -183,6 +183,9 @@ func TestASubscriberOnExternalNodesIsAddedRenamedAndRolledBack(t *testing.T) {
 	t.Parallel()
 	l := newFleet(t, 1).lab
 	image := l.imageOf("external/topics", "shop")
+	l.CLI("add", "privilege", "-p", "shop", "-n", "ADD_QUEUE", "--on", "shop.orders")
+	l.CLI("add", "privilege", "-p", "shop", "-n", "READ_SOCKET", "--on", "shop.orders")
+	l.CLI("add", "privilege", "-p", "shop", "-n", "RUN_TASK", "--on", "shop.orders")
 	next := 0
 	ring := func() {
 		l.Run("shop.Till.ring", fmt.Sprintf(`["a", %d]`, next), "finished")

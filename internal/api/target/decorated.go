@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/elasticcode/flow/messages"
+	"github.com/elasticcode/flow/messages/setting"
 )
 
 // sameArguments are decorators that leave a function's arguments as they are.
@@ -23,7 +24,9 @@ func decorated(t *messages.Task) bool {
 		}
 		if name, ok := strings.CutPrefix(line, "@"); ok {
 			name, _, _ = strings.Cut(strings.TrimSpace(name), "(")
-			if !slices.Contains(sameArguments, name[strings.LastIndex(name, ".")+1:]) {
+			name = name[strings.LastIndex(name, ".")+1:]
+			isOurs := name == "subscribe" && setting.HasSubscriptions(t.GetSettings()) // other libraries use that name too
+			if !isOurs && !slices.Contains(sameArguments, name) {
 				return true
 			}
 		}
