@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/audit"
 )
@@ -31,12 +33,13 @@ def late(message: Closed) -> None:
 // language subscribe. Workers and servers die, a deployment adds a subscriber, and all processors get shards.
 func TestSubscribersGetEachMessageThroughKillsAndRaises(t *testing.T) {
 	w, repository := StartNetwork(t, 3, "--cpus", "4", "--partitions", "3")
-	d := &auctionDrill{Lab: NewLab(t, w, repository), ledger: t.TempDir(), bidders: Sized(6, 100), repositories: map[string]string{}}
+	d := &auctionDrill{Lab: NewLab(t, w, repository), ledger: t.TempDir(), bidders: Sized(6, 100), lots: Sized(4, 12), repositories: map[string]string{}}
 	d.Until("the latest level", Soon, func() bool { return d.Level() == messages.FeatureLevel })
 	d.deployAll()
 
 	// Every seventh method fails, so the full size commits 10,000 messages.
 	count, random, killed := Sized(120, 11_667), rand.New(rand.NewPCG(129, 1)), 0
+	d.publishers = make([]string, count)
 	for i := range count {
 		d.closeAuction(i, random)
 		switch {
@@ -74,6 +77,8 @@ type auctionDrill struct {
 	ledger       string            // the folder in which each function has a file with its tokens
 	repositories map[string]string // by processor
 	bidders      int
+	lots         int // the auctions of each app
+	submissions  errgroup.Group
 
 	subscribers []string // the sockets
 	messages    []audit.Message
@@ -105,24 +110,43 @@ func (d *auctionDrill) addLateSubscriber() {
 	d.subscribers = append(slices.Clone(d.subscribers), "auctions_py.late")
 }
 
-// closeAuction calls a method that publishes. Every seventh one fails afterwards.
+// closeAuction calls a method that publishes, without waiting for the call's ID. Every seventh one fails
+// afterwards. An auction's next call is sent only after awaitSubmissions, which keeps its order.
 func (d *auctionDrill) closeAuction(i int, random *rand.Rand) {
-	app, lot, token := auctionApps[i%len(auctionApps)], fmt.Sprint("lot", random.IntN(4)), fmt.Sprint("m", i)
-	message := fmt.Sprintf(`{"token":%q,"bidder":"b%d","fails":%t}`, token, random.IntN(d.bidders), i%7 == 3)
-	d.publishers = append(d.publishers, d.Submit(app+".Auction.close", fmt.Sprintf("[%q,%s]", lot, message)))
+	if i%(len(auctionApps)*d.lots) == 0 {
+		d.awaitSubmissions()
+	}
+	app, lot, token := auctionApps[i%len(auctionApps)], fmt.Sprint("lot", i/len(auctionApps)%d.lots), fmt.Sprint("m", i)
+	data := fmt.Sprintf(`[%q,{"token":%q,"bidder":"b%d","fails":%t}]`, lot, token, random.IntN(d.bidders), i%7 == 3)
+	d.submissions.Go(func() error {
+		call, err := d.Client.Submit(d.T.Context(), &messages.RunRequest{Socket: app + ".Auction.close", Data: &data})
+		d.publishers[i] = call.GetId()
+		return err
+	})
 	d.messages = append(d.messages, audit.Message{Token: token, Publisher: app + lot, Committed: i%7 != 3, Subscribers: d.subscribers})
 }
 
+func (d *auctionDrill) awaitSubmissions() { d.Must(d.submissions.Wait()) }
+
 // awaitPublishers returns the number of committed messages.
 func (d *auctionDrill) awaitPublishers() (committed int) {
+	d.awaitSubmissions()
+	d.submissions.SetLimit(len(auctionApps) * d.lots)
 	for i, id := range d.publishers {
-		if !d.messages[i].Committed {
-			d.Ended(id, "failed")
-			continue
+		want := "failed"
+		if d.messages[i].Committed {
+			want = "finished"
+			committed++
 		}
-		d.Ended(id, "finished")
-		committed++
+		d.submissions.Go(func() error {
+			call, err := d.Client.Result(d.T.Context(), id, Sized(Soon, 10*time.Minute))
+			if err == nil && call.GetState() != want {
+				err = fmt.Errorf("call %s is %s, want %s: %v", id, call.GetState(), want, call.GetError())
+			}
+			return err
+		})
 	}
+	d.awaitSubmissions()
 	return committed
 }
 

@@ -214,7 +214,7 @@ func TestASubscriberOnExternalNodesIsAddedRenamedAndRolledBack(t *testing.T) {
 	l.wantOrders(orderRange(1, next), "shop.invoice", "shop.bill")
 	l.WantText("the latest call of the new name", l.latestResult("shop.bill"), strconv.Itoa(renamed))
 
-	l.exits("rollback shop", 0, "rolling back")
+	l.CLI("rollback", "shop")
 	restored := switchTo("v2")
 	l.wantOrders(orderRange(1, next), "shop.invoice", "shop.bill")
 	l.WantText("the latest call of the old name", l.latestResult("shop.invoice"), strconv.Itoa(restored))
