@@ -372,7 +372,7 @@ func TestAViewHasAnErrorWhileItsMethodIsNotReadOnly(t *testing.T) {
 func TestAViewStoresOneCallAtATimeAndOneASecond(t *testing.T) {
 	s := newGame(t)
 	s.needsLog.Store(true)
-	hasBegun, mayEnd, began := make(chan struct{}), make(chan struct{}), time.Now()
+	hasBegun, mayEnd := make(chan struct{}), make(chan struct{})
 	s.duringRun.Store(new(func() { close(hasBegun); <-mayEnd }))
 	p := s.open(s.token("ada", "")).view(1, "view")
 	<-hasBegun
@@ -382,7 +382,7 @@ func TestAViewStoresOneCallAtATimeAndOneASecond(t *testing.T) {
 	}
 	close(mayEnd)
 	p.await(`"value":{"n":0}`)
-	began = time.Now()
+	began := time.Now()
 	for n := range 3 {
 		s.set(fmt.Sprintf(`{"n":%d}`, n+1))
 		p.await(fmt.Sprintf(`"value":{"n":%d}`, n+1))
