@@ -215,7 +215,9 @@ func TestASubscriberOnExternalNodesIsAddedRenamedAndRolledBack(t *testing.T) {
 	l.WantText("the latest call of the new name", l.latestResult("shop.bill"), strconv.Itoa(renamed))
 
 	l.CLI("rollback", "shop")
-	restored := switchTo("v2")
+	l.serves("v2") // a call that waited for the new name at the switch would become a dead letter
+	ring()
+	restored := next - 1
 	l.wantOrders(orderRange(1, next), "shop.invoice", "shop.bill")
 	l.WantText("the latest call of the old name", l.latestResult("shop.invoice"), strconv.Itoa(restored))
 }
