@@ -120,6 +120,22 @@ func TestRedriveSucceedsOnceTheTargetExists(t *testing.T) {
 	w.WantDead()
 }
 
+func TestAnEditedLetterDoesNotFollowARename(t *testing.T) {
+	for _, isEdited := range []bool{false, true} {
+		w := NewWorld(t)
+		failing(w, "a")
+		w.Socket("renamed")
+		w.Do(&messages.RemoveSocket{Socket: w.Get("a").Socket, RenamedTo: &messages.Binding{Socket: "renamed", Name: "mod.renamed"}})
+		if isEdited {
+			w.Do(&messages.EditDead{Id: ID("a").Bytes(), Arguments: JSONArgs("17")})
+		}
+		r := w.Do(redriveOf("a")).Reply.GetReplies().Replies[0]
+		if isRefused := r.GetError().GetKind() == messages.ErrorKind_NOT_FOUND; isRefused != isEdited {
+			t.Errorf("edited is %t, and the redrive returns %v", isEdited, r)
+		}
+	}
+}
+
 func TestDroppedLetterIsGoneAndItsCallStays(t *testing.T) {
 	w := NewWorld(t)
 	failing(w, "a")

@@ -221,10 +221,15 @@ func target(ctx *apply.Context, id messages.CallID, l dead.Content, successor st
 	if k := reruns.SocketOrSuccessor(ctx, c.Socket, successor); k != nil && k.Stage == socket.Open {
 		return k, nil
 	}
-	if k, ok := ctx.Socket(queues.RenamedTo(ctx, c.Socket).GetSocket()); ok && k.Stage == socket.Open {
-		return k, nil
+	gone := messages.Errorf(messages.NotFound, opRedrive, "dead letter "+id.String(), "target socket %s no longer exists", c.Name)
+	renamed, ok := ctx.Socket(queues.RenamedTo(ctx, c.Socket).GetSocket())
+	if !ok || renamed.Stage != socket.Open {
+		return nil, gone
 	}
-	return nil, messages.Errorf(messages.NotFound, opRedrive, "dead letter "+id.String(), "target socket %s no longer exists", c.Name)
+	if _, edited := dead.Edited(ctx.Tx, l.Letter); edited { // its editor was only allowed to call the old name
+		return nil, gone.WithHint("an edited message does not follow a rename, so send it to %s yourself", renamed.Config.Name)
+	}
+	return renamed, nil
 }
 
 // checkReadmission rejects a message whose gate was removed, no longer has its input, or is full. Such a
