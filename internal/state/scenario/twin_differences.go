@@ -1,11 +1,14 @@
 package scenario
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
@@ -19,11 +22,14 @@ var explanations = map[string]func(*mismatch) bool{
 	"keys": func(m *mismatch) bool {
 		return m.twin.twin.reusedKey && matches(m.missing, `^refused: |already accepted`)
 	},
-	"batches": func(m *mismatch) bool { return matches(m.extra, `^refused: .*cannot form a batch`) },
+	"delayed calls": (*mismatch).isOrderOfDelayedCall,
+	"batches":       func(m *mismatch) bool { return matches(m.extra, `^refused: .*cannot form a batch`) },
 	"filling": func(m *mismatch) bool {
 		return m.hasAny(`/batches#|its batch has`) && (m.twin.hasSpreadBatches() || m.twin.hasRetryWithoutItsKey())
 	},
-	"moving batches": func(m *mismatch) bool { return m.hasAny(`/batches#|its batch has`) && m.twin.hasMemberBehindItsKey() },
+	"moving batches": func(m *mismatch) bool {
+		return m.hasAny(`/batches#|its batch has`) && (m.twin.hasMemberBehindItsKey() || m.twin.hasEarlyBatchAtFormerOwner())
+	},
 	"settings": func(m *mismatch) bool {
 		return matches(m.extra, `^refused: .*(each shard needs a slot|both shards and a rate limit)`)
 	},
@@ -78,6 +84,21 @@ func (m *mismatch) isOrder() bool {
 	return isContended && usesAllSlots && m.hasOnly(`running, |`+waitsForSlot)
 }
 
+// isOrderOfDelayedCall reports whether a later call at a former owner has started instead of a delayed call that has
+// left for the new owner of the same key.
+func (m *mismatch) isOrderOfDelayedCall() bool {
+	starts := func(lines []string, c *messages.Call) bool {
+		return matches(lines, `(^| )`+regexp.QuoteMeta(m.twin.names.of(c))+`: running`)
+	}
+	all := slices.DeleteFunc(m.twin.calls(), isStoredAnswer)
+	return slices.ContainsFunc(all, func(delayed *messages.Call) bool {
+		i := slices.IndexFunc(all, func(c *messages.Call) bool { return slices.Equal(c.Id, delayed.RelayOf) })
+		return i >= 0 && delayed.NotBefore != 0 && !delayed.Kind.Method() && starts(m.missing, delayed) && slices.ContainsFunc(all[i+1:], func(later *messages.Call) bool {
+			return partitionOf(later) == partitionOf(all[i]) && later.Socket == delayed.Socket && later.MailboxKey == delayed.MailboxKey && starts(m.extra, later)
+		})
+	})
+}
+
 func (w *world) reviewsLoans() bool {
 	return slices.ContainsFunc(w.partitions(), func(g *group) bool {
 		return slices.ContainsFunc(processor.All(g.state), func(p *processor.Processor) bool { return p.Loans.ReviewAt != 0 })
@@ -113,6 +134,23 @@ func (w *world) hasRetryWithoutItsKey() bool {
 func (w *world) hasMemberBehindItsKey() bool {
 	return slices.ContainsFunc(w.calls(), func(c *messages.Call) bool {
 		return c.Kind.IsBatchMember() && c.Held == messages.Hold_HOLD_MOVING
+	})
+}
+
+// hasEarlyBatchAtFormerOwner reports whether a call whose key belongs in another shard is exempt from max_wait. It is
+// queued, or runs in its first batch, which has started early and is not full.
+func (w *world) hasEarlyBatchAtFormerOwner() bool {
+	all := w.calls()
+	return slices.ContainsFunc(all, func(c *messages.Call) bool {
+		keys := move.OfSocket(w.groups[partitionOf(c)].state, c.Socket)
+		if !c.Kind.IsBatchMember() || c.Scope == 0 || c.Finished != 0 || keys == nil || keys.Owner(c.MailboxKey) == partitionOf(c) {
+			return false
+		}
+		o, _ := model.Get(w.model(), messages.Kind_KIND_SOCKET, c.Socket)
+		due := c.Received + cmp.Or(o.GetSocket().GetMaxWait(), messages.DefaultBatchWait.Milliseconds())*time.Millisecond.Microseconds()
+		return c.Attempt == 0 || c.Attempt == 1 && c.Started < due && slices.ContainsFunc(all, func(batch *messages.Call) bool {
+			return slices.Equal(batch.Id, c.Batch) && len(batch.Parents) < int(o.GetSocket().GetBatch())
+		})
 	})
 }
 

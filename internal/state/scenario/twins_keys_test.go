@@ -13,11 +13,12 @@ import (
 )
 
 // keyedApp combines the settings per key with plugs, queues and durable code. It has enough slots for all calls.
+// All calls are due at whole seconds, but no debounce period ends at one, because a relay would lose that tie.
 var keyedApp = []string{
 	"deploy shop partition=1 concurrency=48 retries=1 retry_delay=10s",
 	"task serial params=(tenant, n) per=tenant key_concurrency=1", "task paired params=(tenant, n) per=tenant key_concurrency=2",
 	"task paced params=(tenant, n) per=tenant key_rate=6/m", "task joined params=(tenant, n) per=tenant busy=join",
-	"task replaced params=(tenant, n) per=tenant busy=replace", "task debounced params=(tenant, n) per=tenant debounce=5s",
+	"task replaced params=(tenant, n) per=tenant busy=replace", "task debounced params=(tenant, n) per=tenant debounce=5500ms",
 	"durable renew params=(tenant, n) per=tenant key_concurrency=1", "task cached params=tenant cache=1m",
 	"task resize", "durable fulfil", "plug next resize cached",
 }

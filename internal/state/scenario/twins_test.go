@@ -37,8 +37,10 @@ var examples = map[string]example{
 		plug b other join argument=two; submit fetch as=(f, i); fail i`},
 	"retention": {0, `deploy shop partition=1; task resize keep_calls=1; submit resize as=(f, i); finish f; finish i; advance 24h`},
 	"keys":      {0, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; submit Cart.add as=a args=ann`},
-	"batches":   {0, `deploy shop partition=1; method Cart.add; submit-batch Cart.add as=(a, b) args=ben`},
-	"filling":   {0, `deploy shop partition=1; task index batch=2; submit index as=(f, i) args=1`},
+	"delayed calls": {3, `deploy shop partition=1; task book params=tenant per=tenant key_concurrency=1; submit book as=delayed args=ben delay=5s;
+		submit book as=(a, b) args=ben; advance 5s; finish a`},
+	"batches": {0, `deploy shop partition=1; method Cart.add; submit-batch Cart.add as=(a, b) args=ben`},
+	"filling": {0, `deploy shop partition=1; task index batch=2; submit index as=(f, i) args=1`},
 	"moving batches": {2, `deploy shop partition=1; task digest batch=2 params=value per=user max_wait=1m; submit digest as=a named=(user=ben);
 		submit digest as=b named=(user=ben)`},
 	"settings":  {0, `deploy shop partition=1; task resize; update processor shop concurrency=2`},

@@ -280,6 +280,7 @@ func (d *departures) beginRound() bool {
 		case d.isBusy(t) && !plant.On(plant.ActorLeavesWithCall):
 			d.reportBusy(t, t.Leaves)
 			d.SaveTransit(tx, t)
+			d.stopFilling(actorID)
 		case slices.Contains(t.Invited, t.Leaves):
 			d.recall(t)
 		case !d.IsKeys() && d.mustWait(t, to, isLarge):

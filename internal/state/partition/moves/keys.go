@@ -34,6 +34,14 @@ func (d *departures) isKeyBusy(name string) bool {
 	return !key.CanLeave(d.rules()) || slices.ContainsFunc(key.Holders, leads)
 }
 
+// stopFilling makes the next batch of a leaving key due. It can get no further calls, because they go to the new owner,
+// where they could expire during its max_wait.
+func (d *departures) stopFilling(name string) {
+	if d.IsKeys() && d.rules().GetBatch() > 0 && keyed.Load(d.ctx.Tx, d.id(name)).QuietAt != 0 {
+		calls.EditKey(d.ctx, d.id(name), func(key *keyed.Key) { key.QuietAt, key.Bytes = 0, 0 })
+	}
+}
+
 // readKey returns a key that leaves under a route. It has no state if it has already left.
 func (d *departures) readKey(version uint32, name string) *messages.MovedActor {
 	a, key := namedActor(version, name), keyed.Load(d.ctx.Tx, d.id(name))
