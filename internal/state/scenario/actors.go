@@ -26,7 +26,12 @@ func setState(w *world, l *script.Line) {
 		m.State = []byte(l.Words[3])
 	}
 	w.setFields(m, l.Rest)
-	w.request(g, m)
+	refusal := w.apply(g, m).GetError()
+	if holder, hasMoved := shard.MovedTo(refusal.Err()); hasMoved { // the API follows the actor too
+		w.request(w.groups[holder], m)
+	} else if refusal != nil {
+		w.printf("refused: %v", refusal.Err())
+	}
 }
 
 func showActor(w *world, l *script.Line) {
