@@ -1,6 +1,7 @@
 package applycost
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
@@ -27,8 +28,8 @@ const (
 	session     = "0193a1b2-c3d4-7abc-9def-0123456789ad/1"
 	commit      = "c76593d2dbafc76593d2dbafc76593d2dbaf0123"
 
-	callers, perEntry         = 256, 32
-	argumentBytes, stateBytes = 2000, 200
+	callers, perEntry                = 256, 32
+	defaultArgumentBytes, stateBytes = 2000, 200
 )
 
 type workload struct {
@@ -36,6 +37,8 @@ type workload struct {
 	steps, window uint32 // the window is that of each of two slots
 	actors, kept  int    // 0 keeps all calls
 	delay         time.Duration
+	batch         uint32
+	argumentBytes int // 0 means defaultArgumentBytes
 }
 
 // BenchmarkApply reports the costs of a call's whole life. loop-us is the apply loop's CPU time.
@@ -47,6 +50,8 @@ func BenchmarkApply(b *testing.B) {
 		{name: "eight-credits", steps: 3, window: 4, kept: 2000},
 		{name: "twenty-steps", steps: 20, window: 240, kept: 500},
 		{name: "tasks", window: 240, kept: 2000},
+		{name: "small-tasks", window: 240, kept: 2000, argumentBytes: 10},
+		{name: "small-members", window: 240, kept: 2000, argumentBytes: 10, batch: 100},
 		{name: "methods", actors: 500, window: 240, kept: 2000},
 		{name: "many-actors", actors: 100_000, window: 240},
 		{name: "delayed-reads", actors: 100_000, window: 240, delay: time.Millisecond},
@@ -93,6 +98,8 @@ func newDriver(b *testing.B, w workload) *driver {
 		config.Kind = messages.FunctionKind_FUNCTION_DURABLE
 	} else if w.actors > 0 {
 		config.Kind, config.Function = messages.FunctionKind_FUNCTION_METHOD, "Customer.buy"
+	} else if w.batch > 0 {
+		config.Kind, config.Keys = messages.FunctionKind_FUNCTION_BATCH_MEMBER, &messages.KeyRules{Batch: w.batch, MaxWait: 100}
 	}
 	d.apply(&messages.SetFeatureLevel{Level: messages.FeatureLevel},
 		&messages.ConfigureProcessor{Processor: processorID, Name: "work", Commit: commit, Status: "running", Code: &messages.Code{Commit: commit, Module: "work"}}, config)
@@ -118,7 +125,7 @@ func (d *driver) object(size int) []byte {
 func (d *driver) newCall() *messages.Enqueue {
 	d.sent++
 	id := messages.NewCallID(fmt.Sprintf("%08x-%04x-7000-8000-%012x", d.now/1000>>16, d.now/1000&0xffff, d.sent), group, 0)
-	args := [][]byte{d.object(argumentBytes)}
+	args := [][]byte{d.object(cmp.Or(d.argumentBytes, defaultArgumentBytes))}
 	if d.actors > 0 {
 		args = [][]byte{fmt.Appendf(nil, `"%d"`, d.rng.IntN(d.actors)), args[0]}
 	}
@@ -129,6 +136,11 @@ func (d *driver) outcome(s *messages.Start) *messages.Complete {
 	c := &messages.Complete{Session: s.Session, Slot: s.Slot, Call: s.Call, Attempt: s.Attempt, Outcome: messages.Outcome_OK, Result: []byte("2000"), Started: d.now - 90, Ended: d.now - 50}
 	if s.Kind.Method() {
 		c.Changes = &messages.Changes{State: d.object(stateBytes)}
+	} else if s.Kind.IsBatch() {
+		for range s.Arguments.Positional {
+			c.Members = append(c.Members, &messages.MemberOutcome{Outcome: c.Outcome, Result: c.Result})
+		}
+		c.Result = nil
 	} else if s.Kind.Durable() {
 		c.Changes = &messages.Changes{Runtime: "go", Version: 3}
 		if n := s.Turn.Turn.Number; n <= d.steps {
@@ -178,7 +190,7 @@ func (d *driver) runUntil(ended int) {
 				if e.Call.State != messages.CallState_FINISHED {
 					panic(e.Call.String())
 				}
-				if !e.Call.Kind.IsStep() {
+				if !e.Call.Kind.IsStep() && !e.Call.Kind.IsBatch() {
 					d.ended, d.pending = d.ended+1, append(d.pending, nil)
 				}
 			}
