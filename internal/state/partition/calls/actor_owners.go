@@ -19,14 +19,14 @@ import (
 // decides when, and moves the actors and keys.
 
 // ClassRoute returns the class of a method, or the one that stands for a socket's keys. It returns nil for a socket
-// without either, and if they have only ever been at home.
+// without either, and if they have only ever been at home. The caller must not change the class.
 func ClassRoute(ctx *apply.Context, k *socket.Socket) *move.Class { return loadClass(ctx.Tx, k) }
 
 func loadClass(view kv.View, k *socket.Socket) *move.Class {
 	if k.Config.Route == nil || !hasKeys(k) && k.Config.Route.Key == nil {
 		return nil
 	}
-	return move.Load(view, move.ClassOf(k))
+	return move.Peek(view, move.ClassOf(k))
 }
 
 // RouteOf returns the route that a socket's new calls must follow. A class's route can arrive before or after

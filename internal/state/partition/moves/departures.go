@@ -488,7 +488,7 @@ func (Protocol) MethodStopped(ctx *apply.Context, k *socket.Socket, rec *call.Re
 }
 
 func queueIfLeaving(ctx *apply.Context, name move.Name, actorID string) {
-	c := move.Load(ctx.Tx, name)
+	c := move.Peek(ctx.Tx, name)
 	if c == nil {
 		return
 	}

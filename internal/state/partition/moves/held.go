@@ -19,6 +19,7 @@ func (Protocol) Hold(ctx *apply.Context, k *socket.Socket, rec *call.Record) boo
 	if c == nil || c.Settled() || rec.Scope == 0 {
 		return false
 	}
+	c = move.Load(ctx.Tx, c.Name) // a copy that can be changed
 	defer c.Save(ctx.Tx)
 	t, version := c.Transit(ctx.Tx, rec.MailboxKey), c.Version()
 	if len(t.Invited) > 0 && len(rec.RelayOf) > 0 {

@@ -136,6 +136,23 @@ func Decoded[T any](view kv.View, key []byte) (decoded *T) {
 	return decoded
 }
 
+// Decode returns what a key's value decodes to, or nil if the key does not exist. It caches the result, which must
+// not be changed.
+func Decode[T any](view kv.View, key []byte, decode func(value []byte) *T) *T {
+	if decoded := Decoded[T](view, key); decoded != nil {
+		return decoded
+	}
+	value, exists := Read(view, key)
+	if !exists {
+		return nil
+	}
+	decoded := decode(value)
+	if a, ok := view.(*Active); ok {
+		a.store(key, a.find(key), entry{value, true, decoded})
+	}
+	return decoded
+}
+
 // Evict removes a key from the cache, but not from the store.
 func Evict(view kv.View, key []byte) {
 	if a, ok := view.(*Active); ok {

@@ -17,7 +17,7 @@ func TestActiveAgreesWithTheStoreAfterEveryWrite(t *testing.T) {
 		if rng.IntN(10) == 0 {
 			value = large
 		}
-		switch rng.IntN(5) {
+		switch rng.IntN(6) {
 		case 0:
 			Write(a, key, value, &value)
 		case 1:
@@ -26,6 +26,11 @@ func TestActiveAgreesWithTheStoreAfterEveryWrite(t *testing.T) {
 			a.Delete(key)
 		case 3:
 			Read(a, key)
+		case 4:
+			decoded := Decode(a, key, func(value []byte) *[]byte { return &value })
+			if want, exists := store.Get(key); (decoded != nil) != exists || exists && !bytes.Equal(*decoded, want) {
+				t.Fatalf("operation %d: Decode differs from the store", i)
+			}
 		default:
 			Evict(a, key)
 		}

@@ -25,6 +25,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
 )
@@ -48,7 +49,8 @@ const (
 type Name struct{ Processor, Class string }
 
 func (n Name) key(prefix string) []byte {
-	return codec.Text(codec.Text([]byte(prefix), n.Processor), n.Class)
+	b := append(make([]byte, 0, len(prefix)+len(n.Processor)+len(n.Class)+4), prefix...)
+	return codec.Text(codec.Text(b, n.Processor), n.Class)
 }
 
 func (n Name) actorKey(prefix, actor string) []byte { return codec.Text(n.key(prefix), actor) }
@@ -101,14 +103,20 @@ func Load(view kv.View, n Name) *Class {
 	return decodeClass(n, value)
 }
 
-// OfSocket returns the class of a method's socket in any partition, or nil if it has no route.
+// Peek is like Load, but reuses a decoded class, which the caller must not change.
+func Peek(view kv.View, n Name) *Class {
+	return cache.Decode(view, n.key(classes), func(value []byte) *Class { return decodeClass(n, value) })
+}
+
+// OfSocket returns the class of a method's socket in any partition, or nil if it has no route. The caller must not
+// change it.
 func OfSocket(view kv.View, socket string) *Class {
 	value, ok := view.Get([]byte(sockets + socket))
 	if !ok {
 		return nil
 	}
 	n, _ := ReadName(value)
-	return Load(view, n)
+	return Peek(view, n)
 }
 
 // All returns every class that has a route.

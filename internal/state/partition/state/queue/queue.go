@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
 )
@@ -64,10 +65,26 @@ func Bind(tx kv.Tx, id string, b *messages.Binding) {
 		codec.Fail("cannot encode the binding of socket %s to queue %s: %v", b.Socket, id, err)
 	}
 	tx.Set(bindingKey(id, b.Socket), value)
+	cache.Evict(tx, key(id))
 }
 
 // Unbind notes that a socket takes nothing.
-func Unbind(tx kv.Tx, id, socket string) { tx.Delete(bindingKey(id, socket)) }
+func Unbind(tx kv.Tx, id, socket string) {
+	tx.Delete(bindingKey(id, socket))
+	cache.Evict(tx, key(id))
+}
+
+// Bound is a queue with its bindings.
+type Bound struct {
+	Config   *messages.ConfigureQueue
+	Bindings []*messages.Binding
+}
+
+// Peek is like Load and Bindings together, but reuses the decoded values, which the caller must not change. They
+// are cached under the queue's key, so each change of a binding evicts that.
+func Peek(view kv.View, id string) *Bound {
+	return cache.Decode(view, key(id), func([]byte) *Bound { return &Bound{Load(view, id), Bindings(view, id)} })
+}
 
 // Bindings gives what the sockets of a queue take, by their names.
 func Bindings(view kv.View, id string) (all []*messages.Binding) {
