@@ -233,7 +233,7 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	calls.Traced, runs = config.Traced, calls
 	dead = letters.New(calls, cluster, reader, sockets, guard)
 	tasks := tasks.New(calls, cluster, reader, sockets, running)
-	tasks.Guard, tasks.Levels, tasks.Reader = guard, levels, config.Reader
+	tasks.Guard, tasks.Levels, tasks.Reader, tasks.QueryLeader = guard, levels, config.Reader, config.QueryLeader
 	handler := &tasksHandler{
 		tasks, calls,
 		dead,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/conc/wake"
+	"github.com/elasticcode/flow/internal/shardquery"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/messages"
 )
@@ -27,21 +28,25 @@ const (
 
 // awaitShards returns when no call that is sent afterwards can mistake an answer's copies for later answers.
 func (t *Service) awaitShards(ctx context.Context, socket string, home messages.GroupID, copies []*messages.Deliveries) error {
-	late := t.undelivered(ctx, home, copies, copyTimeout)
+	query := t.QueryLeader // a follower learns of a commit with a delay
+	if query == nil {
+		query = t.cluster.Query
+	}
+	late := undelivered(ctx, query, home, copies, copyTimeout)
 	for _, d := range late {
 		reply, _, err := t.cluster.Propose(ctx, home, &messages.BackfillShard{Socket: socket, Copy: d})
 		if err := rpc.Refusal(reply, err); err != nil {
 			return err
 		}
 	}
-	if len(t.undelivered(ctx, home, late, unmarkedTimeout)) > 0 {
+	if len(undelivered(ctx, query, home, late, unmarkedTimeout)) > 0 {
 		return ctx.Err()
 	}
 	return nil
 }
 
 // undelivered waits for messages of a partition's outbox, and returns those that have not arrived in time.
-func (t *Service) undelivered(ctx context.Context, from messages.GroupID, sent []*messages.Deliveries, timeout time.Duration) []*messages.Deliveries {
+func undelivered(ctx context.Context, query shardquery.Query, from messages.GroupID, sent []*messages.Deliveries, timeout time.Duration) []*messages.Deliveries {
 	if len(sent) == 0 {
 		return nil
 	}
@@ -51,7 +56,7 @@ func (t *Service) undelivered(ctx context.Context, from messages.GroupID, sent [
 	var asking sync.WaitGroup
 	for i, d := range sent {
 		asking.Go(func() {
-			if t.arrives(ctx, from, d) {
+			if arrives(ctx, query, from, d) {
 				late[i] = nil
 			}
 		})
@@ -62,13 +67,19 @@ func (t *Service) undelivered(ctx context.Context, from messages.GroupID, sent [
 
 // arrives polls the receiver of a message until it has applied it. Any replica will do, because it applies only
 // committed entries. The sender's outbox would be slower, because it is acknowledged with a delay.
-func (t *Service) arrives(ctx context.Context, from messages.GroupID, d *messages.Deliveries) bool {
-	for pause := minCopyPoll; ; pause = min(pause*3/2, maxCopyPoll) {
-		response, err := t.cluster.Query(ctx, &messages.QueryRequest{Group: d.To, Query: &messages.QueryRequest_AppliedFrom{AppliedFrom: &messages.AppliedQuery{Sender: uint32(from)}}})
+//
+// Each query after the first waits at the receiver for another log entry. The pauses only spare a busy receiver.
+func arrives(ctx context.Context, query shardquery.Query, from messages.GroupID, d *messages.Deliveries) bool {
+	var next uint64
+	for pause := time.Duration(0); ; pause = min(2*pause+minCopyPoll, maxCopyPoll) {
+		response, err := query(ctx, &messages.QueryRequest{Group: d.To, Index: next, Query: &messages.QueryRequest_AppliedFrom{AppliedFrom: &messages.AppliedQuery{Sender: uint32(from)}}})
 		if err == nil && response.AppliedFrom >= d.Seq {
 			return true
 		}
-		if !wake.After(ctx, pause) {
+		if err == nil {
+			next = response.Index + 1
+		}
+		if pause > 0 && !wake.After(ctx, pause) {
 			return false
 		}
 	}

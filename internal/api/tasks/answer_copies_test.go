@@ -54,3 +54,20 @@ func TestAnAnswerIsAcknowledgedWhenNoUnmarkedCopyIsOnItsWay(t *testing.T) {
 		})
 	}
 }
+
+func TestTheWaitForAMessageEndsWithTheEntryThatAppliesIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const interval = 30 * time.Millisecond // between the receiver's entries, of which the third has the message
+		began, queries := time.Now(), 0
+		query := func(_ context.Context, q *messages.QueryRequest) (*messages.QueryResponse, error) {
+			queries++
+			time.Sleep(time.Until(began.Add(time.Duration(q.Index) * interval)))
+			index := uint64(time.Since(began) / interval)
+			return &messages.QueryResponse{Index: index, AppliedFrom: index / 3}, nil
+		}
+		arrived := arrives(t.Context(), query, 1, &messages.Deliveries{To: 2, Seq: 1})
+		if took := time.Since(began); !arrived || took != 3*interval || queries != 4 {
+			t.Errorf("it returned %v after %v and %d queries, want true after %v and 4", arrived, took, queries, 3*interval)
+		}
+	})
+}

@@ -82,6 +82,7 @@ func (t *Service) publishTo(ctx context.Context, m *messages.PublishRequest, key
 		return nil, err
 	}
 	var response *messages.PublishResponse
+	var mailed []*messages.Deliveries
 	err = retryWhileFull(ctx, m.WaitFull, func() error {
 		if err := home.stow(ctx); err != nil {
 			return err
@@ -93,11 +94,12 @@ func (t *Service) publishTo(ctx context.Context, m *messages.PublishRequest, key
 		if err == nil {
 			response = &messages.PublishResponse{Id: calls.IDText(home.publish.Id), Calls: publishedCalls(enqueued.GetPublished()),
 				Duplicate: enqueued.GetDuplicate(), Position: position, DeadLetter: enqueued.GetState() == messages.CallState_FAILED}
+			mailed = enqueued.GetCopies()
 		}
 		return err
 	})
 	if err == nil && !m.Topic {
-		t.awaitCopies(ctx, home.group, response.Calls)
+		t.awaitCopies(ctx, home.group, response.Calls, mailed)
 	}
 	return response, err
 }
@@ -105,7 +107,13 @@ func (t *Service) publishTo(ctx context.Context, m *messages.PublishRequest, key
 // awaitCopies waits until the calls of a publish are there that other partitions
 // get, each in one command: whoever is told of a call may ask for it. What is
 // published is durable, so that after a while it answers all the same.
-func (t *Service) awaitCopies(ctx context.Context, home messages.GroupID, calls []*messages.PublishedCall) {
+//
+// mailed has the messages that carry the calls. It is empty for a duplicate, and below Level080.
+func (t *Service) awaitCopies(ctx context.Context, home messages.GroupID, calls []*messages.PublishedCall, mailed []*messages.Deliveries) {
+	if len(mailed) > 0 {
+		undelivered(ctx, t.cluster.Query, home, mailed, rpc.InForce)
+		return
+	}
 	bounded, cancel := context.WithTimeout(ctx, rpc.InForce)
 	defer cancel()
 	seen := []messages.GroupID{home}

@@ -17,6 +17,7 @@ import (
 	"github.com/elasticcode/flow/internal/api/levelgate"
 	"github.com/elasticcode/flow/internal/api/rpc"
 	"github.com/elasticcode/flow/internal/api/target"
+	"github.com/elasticcode/flow/internal/shardquery"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
@@ -28,7 +29,8 @@ type Service struct {
 	Evaluator   Evaluator
 	Guard       ExpectGuard
 	Levels      *levelgate.Gate
-	Reader      Reader // nil if all reads become calls
+	Reader      Reader           // nil if all reads become calls
+	QueryLeader shardquery.Query // nil if any replica must do
 
 	cluster backend.Cluster
 	reads   *backend.Reader

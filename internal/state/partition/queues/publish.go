@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/calls"
 	"github.com/elasticcode/flow/internal/state/partition/gates"
@@ -70,19 +71,23 @@ func publishNew(ctx *apply.Context, id messages.CallID, m *messages.Publish, lim
 	copies := copiesOf(ctx, id, m, plant.InMapOrder(plant.MapOrder, takers))
 	result := resultOf(copies)
 	record(ctx, q, id, m, result)
-	send(ctx, m, copies)
+	mailed := send(ctx, m, copies)
 	reply := apply.Enqueued(id, messages.CallState_FINISHED, false)
 	reply.GetEnqueued().Published = result
+	if ctx.Partition.Level >= messages.Level080 {
+		reply.GetEnqueued().Copies = mailed
+	}
 	return reply, nil
 }
 
 // takers gives a queue, and those of its sockets that get what is published; or
 // says why none does.
 func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited bool) (*socket.Socket, []*messages.Binding, *messages.Error) {
-	config := queue.Load(ctx.Tx, m.Queue)
-	if config == nil {
+	bound := queue.Peek(ctx.Tx, m.Queue)
+	if bound == nil {
 		return nil, nil, messages.Errorf(messages.NotFound, opPublish, "queue "+m.Queue, "queue not found in partition %d", ctx.Group)
 	}
+	config := bound.Config
 	subject := func() string { return "queue " + config.Name }
 	refusal := calls.CheckArguments(ctx, id, opPublish, subject, m.Arguments)
 	if refusal == nil {
@@ -91,7 +96,7 @@ func takers(ctx *apply.Context, id messages.CallID, m *messages.Publish, limited
 	if refusal != nil {
 		return nil, nil, refusal
 	}
-	bindings, isTopic := queue.Bindings(ctx.Tx, m.Queue), config.Qtype == topic.PubSub
+	bindings, isTopic := slices.Clone(bound.Bindings), config.Qtype == topic.PubSub
 	ctx.Published.Calls += len(bindings)
 	if !isTopic { // a leaving subscriber's copy goes to its new name, or becomes a dead letter
 		bindings = slices.DeleteFunc(bindings, func(b *messages.Binding) bool { return isLeaving(ctx, b) })
@@ -177,8 +182,8 @@ func record(ctx *apply.Context, q *socket.Socket, id messages.CallID, m *message
 }
 
 // send hands the copies of a publish to their partitions: to this one at once, to
-// the others through the outbox, each once.
-func send(ctx *apply.Context, m *messages.Publish, copies []*messages.Copy) {
+// the others through the outbox, each once. It returns those messages of the outbox.
+func send(ctx *apply.Context, m *messages.Publish, copies []*messages.Copy) (mailed []*messages.Deliveries) {
 	var far []*messages.FanOut
 	if plant.On(plant.OneTaker) {
 		copies = copies[:min(1, len(copies))]
@@ -196,8 +201,11 @@ func send(ctx *apply.Context, m *messages.Publish, copies []*messages.Copy) {
 		far[at].Copies = append(far[at].Copies, c)
 	}
 	for _, f := range far {
-		values.Mail(ctx, messages.CallIDFrom(f.Copies[0].Id).Partition(), f)
+		to := messages.CallIDFrom(f.Copies[0].Id).Partition()
+		values.Mail(ctx, to, f)
+		mailed = append(mailed, &messages.Deliveries{To: uint32(to), Seq: outbox.Last(ctx.Tx, to)})
 	}
+	return mailed
 }
 
 // FanOut takes what was published in another partition.

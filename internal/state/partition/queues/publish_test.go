@@ -137,3 +137,14 @@ func TestCopyIsNeverRefused(t *testing.T) {
 		t.Errorf("known, it is %v", c)
 	}
 }
+
+func TestTheReplyToAPublishNamesItsMessageToAnotherPartition(t *testing.T) {
+	w := NewWorld(t)
+	w.Queue("fanout", "A", "b", "c")
+	for _, name := range []string{"one", "two"} {
+		got := w.Do(PublishOf(name, "")).Reply.GetEnqueued().Copies
+		if last := outbox.Last(w.State, FarPartition); len(got) != 1 || got[0].To != uint32(FarPartition) || got[0].Seq != last {
+			t.Errorf("the reply to %s names %v, want message %d to partition %d", name, got, last, FarPartition)
+		}
+	}
+}
