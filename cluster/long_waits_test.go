@@ -75,15 +75,27 @@ func TestEqualWaitsAreRenewedUntilTheCallEnds(t *testing.T) {
 	})
 }
 
-func TestCallIsNoDuplicateOfItsOwnExpiredWait(t *testing.T) {
+func TestCallAtItsLeaderIsSubmittedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, id := newWorld(t, 1, 0), messages.NewCallID("slow", 1, 0)
+		time.AfterFunc(3*waitLimit, func() { w.set(func() { w.ended[id] = true; w.cond.Broadcast() }) })
+		response, err := w.nodes["n0"].router.Call(within(t, time.Hour), &messages.Enqueue{Id: id.Bytes()})
+		if err != nil || response.Call == nil || len(w.bodies()) != 1 {
+			t.Errorf("after %d submissions: got %v, %v", len(w.bodies()), response, err)
+		}
+	})
+}
+
+func TestCallIsNoDuplicateOfItsOwnInterruptedWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, id := newWorld(t, 2, 0), messages.NewCallID("slow", 1, 0)
 		time.AfterFunc(waitLimit/2, func() {
 			w.set(func() {
 				w.reply = &messages.Reply{Result: &messages.Reply_Enqueued{Enqueued: &messages.Enqueued{Duplicate: true}}}
 			})
+			w.lead("n1")
 		})
-		time.AfterFunc(waitLimit*3/2, func() { w.set(func() { w.ended[id] = true; w.cond.Broadcast() }) })
+		time.AfterFunc(waitLimit, func() { w.set(func() { w.ended[id] = true; w.cond.Broadcast() }) })
 		response, err := w.nodes["n0"].router.Call(within(t, time.Hour), &messages.Enqueue{Id: id.Bytes()})
 		if err != nil || response.Duplicate || response.Call == nil || len(w.bodies()) != 2 {
 			t.Errorf("after %d submissions: got %v, %v", len(w.bodies()), response, err)

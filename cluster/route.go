@@ -33,6 +33,9 @@ type task struct {
 	again bool          // doing it twice does no harm
 	any   bool          // any replica can do it
 	limit time.Duration // for one try
+
+	// unlimitedHere exempts a try at this node from the limit, which saves a timer. See Waiters for why that is safe.
+	unlimitedHere bool
 }
 
 func (t task) subject() string { return t.group.Name() }
@@ -48,7 +51,7 @@ func (r *Router) route(ctx context.Context, t task, try func(ctx context.Context
 		to, ok := search.next()
 		if !ok {
 			last = messages.Errorf(messages.Unavailable, t.op, t.subject(), "cannot route the request: this node does not know which nodes store the data; check that the other nodes are up, and try again")
-		} else if last = tryFor(ctx, t, to, try); last == nil {
+		} else if last = r.tryFor(ctx, t, to, try); last == nil {
 			if !t.any {
 				r.leaders.set(t.group, to)
 			}
@@ -127,7 +130,10 @@ func (r *Router) knownLeader(group messages.GroupID) (messages.NodeID, bool) {
 	return r.leaders.get(group)
 }
 
-func tryFor(ctx context.Context, t task, to messages.NodeID, try func(context.Context, messages.NodeID) error) error {
+func (r *Router) tryFor(ctx context.Context, t task, to messages.NodeID, try func(context.Context, messages.NodeID) error) error {
+	if t.unlimitedHere && to == r.config.Self {
+		return try(ctx, to)
+	}
 	limited, cancel := context.WithTimeout(ctx, t.limit)
 	defer cancel()
 	err := try(limited, to)

@@ -177,7 +177,7 @@ func (r *Router) call(ctx context.Context, m *messages.Enqueue, answer *messages
 }
 
 func callTask(m *messages.Enqueue) task {
-	return task{op: "call at group", group: messages.CallIDFrom(m.GetId()).Partition(), again: true, limit: waitLimit}
+	return task{op: "call at group", group: messages.CallIDFrom(m.GetId()).Partition(), again: true, limit: waitLimit, unlimitedHere: true}
 }
 
 // Await waits for the end of a call that was accepted before.
