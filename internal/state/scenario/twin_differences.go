@@ -33,6 +33,9 @@ var explanations = map[string]func(*mismatch) bool{
 	"settings": func(m *mismatch) bool {
 		return matches(m.extra, `^refused: .*(each shard needs a slot|both shards and a rate limit)`)
 	},
+	"overdrawn": func(m *mismatch) bool {
+		return m.got.running > m.want.running && m.hasOnly(`running, |queued, behind other calls`) && m.twin.hasOverdrawnShard()
+	},
 	"escapes":   func(m *mismatch) bool { return m.twin.hasEscapedCalls() },
 	"reminders": func(m *mismatch) bool { return matches(m.extra, `: cancelled`) && m.twin.hasMovedReminder() },
 	"reads":     func(m *mismatch) bool { return matches(m.extra, `waits for actor`) && m.twin.hasReadBeforeMove() },
@@ -95,6 +98,16 @@ func (m *mismatch) isOrderOfDelayedCall() bool {
 		i := slices.IndexFunc(all, func(c *messages.Call) bool { return slices.Equal(c.Id, delayed.RelayOf) })
 		return i >= 0 && delayed.NotBefore != 0 && !delayed.Kind.Method() && starts(m.missing, delayed) && slices.ContainsFunc(all[i+1:], func(later *messages.Call) bool {
 			return partitionOf(later) == partitionOf(all[i]) && later.Socket == delayed.Socket && later.MailboxKey == delayed.MailboxKey && starts(m.extra, later)
+		})
+	})
+}
+
+// hasOverdrawnShard reports whether a shard uses more of a processor's limits than it owns and has borrowed.
+func (w *world) hasOverdrawnShard() bool {
+	return slices.ContainsFunc(w.partitions(), func(g *group) bool {
+		return slices.ContainsFunc(processor.All(g.state), func(p *processor.Processor) bool {
+			_, borrowed, _ := p.Loans.Totals()
+			return p.Credits.Used()[processor.OfSlots] > p.Share().Plus(borrowed)[processor.OfSlots]
 		})
 	})
 }

@@ -43,6 +43,8 @@ var examples = map[string]example{
 	"filling": {0, `deploy shop partition=1; task index batch=2; submit index as=(f, i) args=1`},
 	"moving batches": {2, `deploy shop partition=1; task digest batch=2 params=value per=user max_wait=1m; submit digest as=a named=(user=ben);
 		submit digest as=b named=(user=ben)`},
+	"overdrawn": {4, `network nodes=(a) cpus=4; deploy shop partition=1 concurrency=4; task resize; submit resize as=(a, b, c, d); start-node b;
+		submit resize as=i`},
 	"settings":  {0, `deploy shop partition=1; task resize; update processor shop concurrency=2`},
 	"escapes":   {0, `deploy shop partition=1; task resize; submit resize as=i delay=1s; submit resize as=f delay=1s; update socket resize ordered; advance 2s`},
 	"reminders": {3, `deploy shop partition=1; method Cart.add; submit Cart.add as=a args=ben; finish a; state {"n":1}; remind add after=1h; advance 1s`},

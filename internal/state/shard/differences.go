@@ -36,6 +36,8 @@ var Differences = []Difference{
 		Text: "It gets no further calls, and does not wait for its `max_wait`. The key's new calls form the next batch."},
 	{Name: "settings", Subject: "`-w`, `concurrency` and the processor's `--rate-limit`",
 		Text: "Flow refuses a limit below the number of shards, and a rate limit for the whole processor."},
+	{Name: "overdrawn", Subject: "Calls that are running when you add shards",
+		Text: "A new shard can use its part of `-w` or `concurrency` immediately. If it finds idle workers, the total exceeds that limit until those calls end."},
 	{Name: "escapes", Subject: "A new [setting that needs one shard](#add-a-setting-that-needs-one-shard)",
 		Text: "It does not apply to the unfinished calls in other shards."},
 	{Name: "reminders", Subject: "Reminders of an actor that moves",
