@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/elasticcode/flow/internal/fault/plant"
+	"github.com/elasticcode/flow/internal/state/model/apply"
 	"github.com/elasticcode/flow/internal/state/model/apps"
 	"github.com/elasticcode/flow/internal/state/model/deployed"
 	"github.com/elasticcode/flow/internal/state/model/pools"
@@ -41,7 +42,7 @@ func ChooseVersion(c Context, o *messages.Object) (waits bool) {
 	if run := o.GetProcessor().CanaryRun; s.canary() != nil && run.State == messages.CanaryRejected {
 		s.canary().Rejection = run.Reason
 	}
-	abandoned := s.VacantSince != 0 && (c.Now()-s.VacantSince >= messages.VersionTimeout.Microseconds() || isOnlyNode(c))
+	abandoned := s.VacantSince != 0 && (vacantFor(c, s) >= messages.VersionTimeout.Microseconds() || isOnlyNode(c))
 	before, newSettings, newSchedules := s.current(), chooseSettings(c, s), chooseQueues(c, s, false)
 	routeExpected(c, s)
 	isInReview := false // a processor has one review at a time
@@ -74,6 +75,15 @@ func ChooseVersion(c Context, o *messages.Object) (waits bool) {
 	}
 	routeMethods(c, s)
 	return !isInReview && s.VacantSince != 0 && s.successor(true) != nil
+}
+
+// vacantFor returns how long the current version has had no node. From Level080 on, clock gaps do not
+// count, because no node can join while the cluster is down.
+func vacantFor(c Context, s *VersionSet) int64 {
+	if store.FeatureLevel(c) < messages.Level080 {
+		return c.Now() - s.VacantSince
+	}
+	return apply.Age(c, s.VacantSince)
 }
 
 // canary returns the version that runs as a canary, or nil.

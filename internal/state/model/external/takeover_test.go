@@ -53,6 +53,22 @@ func TestOlderVersionWaitsForTheTimeout(t *testing.T) {
 	}
 }
 
+func TestADowntimeDoesNotCountTowardTheTimeoutFromLevel080(t *testing.T) {
+	for level, want := range map[uint32]string{messages.Level080 - 1: "v1", messages.Level080: "v2"} {
+		w := WithExternalAt(t, level)
+		w.StartNodes("v1-a", "v2-a")
+		w.StopNodes("v2-a")
+		w.Elapse(time.Second)
+		gap := &messages.ClockGap{Since: w.Now, Length: time.Hour.Microseconds()}
+		w.Now += gap.Length
+		w.Do(gap)
+		w.Elapse(8 * time.Second)
+		w.WantCurrent(want)
+		w.Elapse(time.Second)
+		w.WantCurrent("v1")
+	}
+}
+
 func TestPinnedOnlyNodeNeverTakesOver(t *testing.T) {
 	w := WithExternal(t)
 	w.StartNodes("v1-a", "v2-a", "v1-pinned", "v0-pinned")
