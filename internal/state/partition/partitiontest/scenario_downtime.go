@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/invariants"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
+	"github.com/elasticcode/flow/internal/state/partition/state/socket"
 	"github.com/elasticcode/flow/internal/state/partition/state/timer"
 	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
@@ -61,6 +64,9 @@ func (s *Scenario) withDowntime(random *rand.Rand) {
 				if f.Is("BlobPlacement.ticket") {
 					return uint64(r.Delayed(int64(value.(uint64))))
 				}
+				if f.Is("Answer.since") && isOpenSince(r, value.(int64)) {
+					return value // the wait began before the downtime, possibly in the same microsecond
+				}
 				if at, ok := value.(int64); ok && at >= since && at < 2*since {
 					return r.Delayed(at)
 				}
@@ -74,6 +80,14 @@ func (s *Scenario) withDowntime(random *rand.Rand) {
 		tolerance.Results(step, results)
 	}
 	s.sameCalls(r, tolerance)
+}
+
+// isOpenSince reports whether a call has waited for an answer since the given time.
+func isOpenSince(r *conditions.Replica, since int64) bool {
+	return slices.ContainsFunc(records(r.State), func(rec *call.Record) bool {
+		c, _ := partition.GetCall(r.State, rec.ID(), true, r.Now)
+		return slices.ContainsFunc(c.GetAwaits(), func(w *messages.Awaited) bool { return w.Since == since })
+	})
 }
 
 // usesCalendar reports whether a step's outcome depends on the date, as the ID of a schedule's call does.
@@ -115,6 +129,7 @@ func keepsData(r *conditions.Replica) {
 		fireTimers(r)
 	}
 	before := r.State.Clone()
+	liftCountLimits(r)
 	r.Suspend()
 	fireTimers(r)
 	conditions.NoError(invariants.Check(r.State))
@@ -122,6 +137,19 @@ func keepsData(r *conditions.Replica) {
 		if conditions.HasPrefix(w.Key, "c/", "r/", "R/i/", "z/", "g/a/", "A/s/", "A/e/", "B/u/", "B/b/") {
 			_, kept := r.State.Get(w.Key)
 			conditions.Require(kept, "a downtime deleted the key %q", w.Key)
+		}
+	}
+}
+
+// liftCountLimits restores the default limits on the number of retained calls, and keeps those on their age.
+// Timeouts and sleeps end calls during a downtime, and those displace other calls at any age.
+func liftCountLimits(r *conditions.Replica) {
+	for _, k := range socket.All(r.State) {
+		limits := k.Config.GetRetention()
+		if (k.Stage == socket.Open || k.Stage == socket.Workflow) && (limits.GetCalls() > 0 || limits.GetDeadCalls() > 0) {
+			config := proto.CloneOf(k.Config)
+			config.Retention.Calls, config.Retention.DeadCalls = 0, 0
+			r.Do(config)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -21,6 +22,9 @@ import (
 
 // padding exceeds the limits for a result or state within a record, and the smallest page of items.
 const padding = 5 << 10
+
+// negative matches the answers that a workflow refuses if it would ignore them. It reads only inline values.
+var negative = regexp.MustCompile(`(?i)^(false|"false"|"no")$`)
 
 // withLargeValues pads JSON values with tabs, or passes them by reference.
 func (s *Scenario) withLargeValues(random *rand.Rand) {
@@ -70,6 +74,8 @@ func (l *enlarger) enlarge(f conditions.Field, value any) any {
 		return value
 	}
 	switch choice := (xxhash.Sum64(text) ^ l.salt) % 32; {
+	case f.Is("Answer.value") && negative.Match(text):
+		return padded(text, 600)
 	case f.Is("Complete.result", "Complete.output", "EndedStep.result", "Answer.value", "Arrive.value", "AskReply.value"):
 		if choice == 0 {
 			return l.store(padded(text, messages.MaxInline))

@@ -1,6 +1,8 @@
 package partitiontest
 
 import (
+	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"regexp"
 	"slices"
@@ -179,13 +181,22 @@ func (t *twin) ownsEffect(effect proto.Message) bool {
 	return false
 }
 
-// movePositions updates the positions of calls in a command, because the twin's calls lie between them.
+// movePositions updates the positions of calls and the numbers of sockets in a command, because the twin's
+// lie between them.
 func (t *twin) movePositions(step conditions.Step, m proto.Message) {
 	conditions.Rewrite(m, func(f conditions.Field, value any) any {
 		if seq, ok := value.(uint64); ok && f.Is("Step.workflow", "EraseRemains.blocks", "PlaceGrant.seq", "GrantPlaces.deadlocked") {
 			for _, rec := range records(step.Before) {
 				if place, found := call.Find(t.State, rec.ID()); found && rec.Seq == seq {
 					return place.Seq
+				}
+			}
+		}
+		if key, ok := value.([]byte); ok && f.Is("EraseRemains.cached") { // it starts with a socket's number
+			for _, k := range socket.All(step.Before) {
+				if rest, found := bytes.CutPrefix(key, binary.BigEndian.AppendUint32(nil, k.Number)); found {
+					moved, _ := socket.Load(t.State, k.ID, nil)
+					return append(binary.BigEndian.AppendUint32(nil, moved.Number), rest...)
 				}
 			}
 		}
