@@ -113,7 +113,7 @@ func fixOf(w *messages.SocketWarning) string {
 	case messages.WarningPaused:
 		return "flowcli socket resume " + w.Socket
 	case messages.WarningSubscription:
-		return "flowcli explain socket " + w.Socket
+		return "flowcli ls calls --unfinished -s " + w.Socket
 	case messages.WarningExpected:
 		return "deploy its code; if the name is wrong, run: flowcli delete socket " + w.Socket + " --force"
 	case messages.WarningNoMethod:
