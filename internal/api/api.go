@@ -286,7 +286,8 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewJournalsHandler(durable, options...))
 	paths.service(messagesconnect.NewRecordingsHandler(durable.Recordings(guard), options...))
 	paths.service(messagesconnect.NewGeneratorsHandler(durable, options...))
-	paths.service(messagesconnect.NewTablesHandler(tables.New(config.SQL, tables.Sources{Calls: calls, Letters: dead, Objects: model, Actors: actors, Metrics: stored, Guard: guard, Levels: levels}), options...))
+	paths.service(messagesconnect.NewTablesHandler(tables.New(config.SQL, tables.Sources{Calls: calls, Letters: dead, Objects: model, Actors: actors, Metrics: stored, Guard: guard, Levels: levels,
+		Partitions: reader.Partitions, IsLost: sockets.IsLost}), options...))
 	paths.service(messagesconnect.NewOperationsHandler(operationsHandler{operations.New(cluster, replica, config.Backup), calls.Blobs, exports.New(cluster, reader, calls.Blobs, config.Snapshots)}, options...))
 	paths.service(serveAccess(guard, options))
 	paths.service(messagesconnect.NewWorkflowsHandler(tasks.Workflows(), polled...))

@@ -176,3 +176,17 @@ func TestASocketCanBeReadWithoutAnyReplicaOfAShard(t *testing.T) {
 	s.Lose(1, true)
 	s.expect("Objects/Get", request, 200)
 }
+
+func TestSQLReturnsNoTotalWhileAShardIsLost(t *testing.T) {
+	s := newLoadedShop(t, 3)
+	s.load()
+	s.Lose(2, true)
+	for statement, want := range map[string]int{
+		"select count(*) from call": 503, "select sum(result) from call": 503, "select count(*) from dead": 503, "select count(*) from processor": 200,
+	} {
+		status, _, text := s.Post("Tables/Select", fmt.Sprintf(`{"statement": %q}`, statement))
+		if status != want || want == 503 && !strings.Contains(text, "partition 2 has no quorum") {
+			t.Errorf("%s: %d %s", statement, status, text)
+		}
+	}
+}

@@ -324,7 +324,7 @@ func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequ
 			if !first && request.PageToken == "" {
 				return nil, nil
 			}
-			answer, err := r.Calls.ListCalls(ctx, connect.NewRequest(request))
+			answer, err := r.callPage(ctx, request)
 			if err != nil {
 				return nil, err
 			}

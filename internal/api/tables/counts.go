@@ -6,8 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"connectrpc.com/connect"
-
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -26,7 +24,7 @@ func (r *reading) countable(ctx context.Context, q *Query, request *messages.Lis
 		return false, err // such totals are not exact
 	}
 	// While a workflow runs, its record and that of a call which has answered with it are queued.
-	workflows, err := r.Calls.ListCalls(ctx, connect.NewRequest(&messages.ListCallsRequest{Workflows: true, Unfinished: true, Rows: 1}))
+	workflows, err := r.callPage(ctx, &messages.ListCallsRequest{Workflows: true, Unfinished: true, Rows: 1})
 	return err == nil && workflows.Msg.Total == 0, err
 }
 
@@ -74,7 +72,7 @@ func (r *reading) countCalls(ctx context.Context, q *Query, request *messages.Li
 	}
 	for _, state := range states {
 		inState := &messages.ListCallsRequest{Name: request.Name, States: []string{state}, Rows: 1, DurableSteps: request.DurableSteps}
-		counted, err := r.Calls.ListCalls(ctx, connect.NewRequest(inState))
+		counted, err := r.callPage(ctx, inState)
 		if err != nil {
 			return nil, err
 		}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"connectrpc.com/connect"
-
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -50,7 +48,7 @@ func (r *reading) openDead(ctx context.Context, q *Query) (Rows, error) {
 			if !first && request.PageToken == "" {
 				return nil, nil
 			}
-			answer, err := r.Letters.ListDead(ctx, connect.NewRequest(request))
+			answer, err := r.letterPage(ctx, request)
 			if errors.Is(err, messages.NotFound) {
 				return nil, nil // nothing is stored for such a socket
 			}

@@ -46,6 +46,8 @@ func (s steadyCalls) ListCalls(_ context.Context, request *connect.Request[messa
 	return connect.NewResponse(&messages.ListCallsResponse{Total: s.rate * int64(period.Seconds())}), nil
 }
 
+func noPartitions(context.Context) ([]messages.GroupID, error) { return nil, nil }
+
 func TestSuggestedPeriodCanBeRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lengths := map[string]time.Duration{}
@@ -54,7 +56,7 @@ func TestSuggestedPeriodCanBeRead(t *testing.T) {
 		}
 		for rate, want := range map[int64]string{2: "1 hour", 28: "10 minutes", 1000: "1 minute", 5000: "10 seconds"} {
 			read := func(period time.Duration) error {
-				r := newReading(Sources{Calls: steadyCalls{rate: rate}})
+				r := newReading(Sources{Calls: steadyCalls{rate: rate}, Partitions: noPartitions})
 				_, err := r.listCalls(t.Context(), &messages.ListCallsRequest{Since: time.Now().Add(-period).UnixMicro()}, 0)()
 				return err
 			}

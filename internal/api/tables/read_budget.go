@@ -67,6 +67,31 @@ func (r *reading) tables() []*Table {
 	return slices.Concat(large, r.model())
 }
 
+func (r *reading) callPage(ctx context.Context, m *messages.ListCallsRequest) (*connect.Response[messages.ListCallsResponse], error) {
+	if err := r.checkQuorums(ctx); err != nil {
+		return nil, err
+	}
+	return r.Calls.ListCalls(ctx, connect.NewRequest(m))
+}
+
+func (r *reading) letterPage(ctx context.Context, m *messages.ListDeadRequest) (*connect.Response[messages.ListDeadResponse], error) {
+	if err := r.checkQuorums(ctx); err != nil {
+		return nil, err
+	}
+	return r.Letters.ListDead(ctx, connect.NewRequest(m))
+}
+
+// checkQuorums returns an error while a partition is lost. A list would read its remaining replica, which may lack
+// rows, and a total would not show that.
+func (r *reading) checkQuorums(ctx context.Context) error {
+	partitions, err := r.Partitions(ctx)
+	if i := slices.IndexFunc(partitions, r.IsLost); i >= 0 {
+		return messages.Errorf(messages.Unavailable, Op, Subject, "%s has no quorum, so rows could be missing", partitions[i].Name()).
+			WithHint("`flowcli network` shows which servers to start")
+	}
+	return err
+}
+
 // count adds to the rows read, and returns an error past the limit.
 func (r *reading) count(rows int, what string) error {
 	if r.read += rows; r.read <= MostRead {

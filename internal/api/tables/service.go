@@ -44,6 +44,9 @@ type Sources struct {
 	Metrics Metrics
 	Guard   Guard
 	Levels  *levelgate.Gate
+
+	Partitions func(context.Context) ([]messages.GroupID, error)
+	IsLost     func(messages.GroupID) bool // the partition has no quorum
 }
 
 // Service implements the methods of messages.Tables.
