@@ -178,7 +178,7 @@ func TestASocketCanBeReadWithoutAnyReplicaOfAShard(t *testing.T) {
 }
 
 func TestSQLReturnsNoTotalWhileAShardIsLost(t *testing.T) {
-	s := newLoadedShop(t, 3)
+	s := newLoadedShop(t, 2)
 	s.load()
 	s.Lose(2, true)
 	for statement, want := range map[string]int{
