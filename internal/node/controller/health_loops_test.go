@@ -132,6 +132,17 @@ func TestEventsReportALostQuorum(t *testing.T) {
 	})
 }
 
+func TestAReplicaThatNoLeaderHasReachedUsesTheModelsVoters(t *testing.T) {
+	withServers(t, 2, func(a *virtualServer, others []*virtualServer) {
+		b := others[0]
+		b.open(0, 2)
+		a.must(a.Replicas.Get(0).AddNonvoter(a.t.Context(), b.Self.Node, 2))
+		time.Sleep(time.Second)
+		b.open(1, 2)
+		b.equal("the number of voters", len(b.Voters(1)), 1)
+	})
+}
+
 func TestServerStopsIfItsOnlyPeerRefusesIt(t *testing.T) {
 	withServers(t, 1, func(a *virtualServer, _ []*virtualServer) {
 		stranger := newVirtualServer(a.t, a.network, 1)

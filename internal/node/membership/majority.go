@@ -77,6 +77,8 @@ func (mv *View) Voters(group messages.GroupID) (voters []messages.NodeID) {
 				voters = append(voters, m.Node)
 			}
 		}
+	}
+	if len(voters) > 0 { // a new replica knows none until a leader has reached it
 		return voters
 	}
 	due, _ := mv.Model.Placements() // without a model nothing is known
