@@ -87,6 +87,9 @@ func (f *DeadFilter) ForEachBatch(ctx context.Context, net *client.Client, what 
 	if err := f.Resolve(ctx, net); err != nil {
 		return err
 	}
+	if f.outage != nil {
+		f.outage.noteList(ctx)
+	}
 	for request := f.Request(messages.MaxDead); ; {
 		page, err := net.ListDead(ctx, request)
 		if err != nil {
