@@ -111,22 +111,26 @@ func (p *page) begin(ctx context.Context, s *subscription, r *request) error {
 	if err := p.retain(ctx, s); err != nil {
 		return err
 	}
+	if holder.Visit { // first, so that a view's first result includes the visit
+		if err := p.joinVisit(ctx, s); err != nil {
+			return err
+		}
+	}
 	source, err := service.follows(holder.Context(ctx), holder, r, func() { p.out.notify(s) })
 	if err != nil {
 		return err
 	}
-	s.source.Store(source)
-	if holder.Visit {
-		err = p.joinVisit(ctx, s)
+	if source != nil {
+		s.source.Store(source)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !s.isEnded.Load() && err == nil {
+	if !s.isEnded.Load() {
 		p.unusedSince = time.Time{}
 	} else if source != nil { // it has lost its access meanwhile
 		source.Close()
 	}
-	return err
+	return nil
 }
 
 // follows returns the hub's subscription for a request. It returns nil for presence, which belongs to a visit.
