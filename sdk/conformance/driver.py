@@ -341,7 +341,7 @@ class Run:
     def do_dead(self, action: Action) -> None:
         runs = {call.id for call in self.calls.values()}
         letters = _client.current().ask("Tasks/ListDead", {"rows": 256}).get("letters", ())
-        expect(sorted(each["call"]["error"]["type"] for each in letters if each["call"].get("tracking") in runs), action["dead"])
+        expect(sorted(short(each["call"]["error"]["type"]) for each in letters if each["call"].get("tracking") in runs), action["dead"])
 
     def do_entries(self, action: Action) -> None:
         shown = self.project.read("actor", "show", f"{self.project.language}.{action['of']}", action["actor"], "--map", action["map"])

@@ -54,7 +54,8 @@ class Program(Project):
     def supports(cls, case: dict[str, Any]) -> bool:
         if case.get("never_returns") or case.get("once"):
             return False
-        return (cls.has_clock or not any(values(case, "advance"))) and (cls.keeps_old_code or not values(case, "redeploy"))
+        needs_clock = "stop_clock" in case["do"] or any(values(case, "advance"))
+        return (cls.has_clock or not needs_clock) and (cls.keeps_old_code or not values(case, "redeploy"))
 
     def open(self, stack: contextlib.ExitStack) -> None:
         """Starts the program as the only node of a network."""

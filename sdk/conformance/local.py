@@ -15,10 +15,10 @@ from pathlib import Path
 from typing import Any, Callable, NoReturn
 from unittest import mock
 
-from driver import HERE, WAIT, Action, Project, Run, expect
+from driver import HERE, WAIT, Action, Project, Run, expect, short
 from library import values
 
-from elasticcode import Actor, Result, testing
+from elasticcode import Actor, RemoteError, Result, testing
 from elasticcode._durable import _warnings
 from elasticcode._testing import _faults
 from elasticcode._testing._not_modelled import NotModelled
@@ -161,7 +161,9 @@ class LocalRun(Run):
         expect([f"{key}={value}" for key, value in self.local.tags(self.call_of(action)).items()], action["tags"])
 
     def do_dead(self, action: Action) -> None:
-        expect(sorted(error.type for error in self.local.dead_letters), action["dead"])
+        """Includes the case's own failed calls, whose errors testing.local only returns."""
+        direct = [error for call in self.calls.values() if call.done() and isinstance(error := call.exception(), RemoteError)]
+        expect(sorted(short(error.type) for error in [*self.local.dead_letters, *direct]), action["dead"])
 
     def do_entries(self, action: Action) -> None:
         maps = self.scheduler.maps[f"python.{action['of']}", action["actor"]]
