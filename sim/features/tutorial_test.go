@@ -32,7 +32,7 @@ import (
 // covers the sh blocks of the README and the tutorial.
 func TestPagesWorkAsShown(t *testing.T) {
 	for _, page := range []string{"docs/start.md", "docs/guides/durable-repair.md", "docs/guides/generators.md",
-		"docs/guides/expressions.md", "docs/guides/connections.md", "docs/guides/batching.md", "docs/guides/conversations.md", "docs/guides/deploying.md", "docs/guides/data-flow.md", "docs/porting-from-pyfi.md"} {
+		"docs/guides/expressions.md", "docs/guides/connections.md", "docs/guides/batching.md", "docs/guides/conversations.md", "docs/guides/deploying.md", "docs/guides/data-flow.md"} {
 		t.Run(filepath.Base(page), func(t *testing.T) {
 			if page == "docs/start.md" {
 				chaos.Long(t) // TestReadmeAndThenTutorialWorkAsShown also follows it

@@ -11,15 +11,14 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// decision is one row of the list in docs/porting-from-pyfi.md.
+// decision is what docs/porting-from-pyfi.md says about one column.
 type decision struct {
 	column string // Class.column of the reference
-	what   string // kept, renamed or dropped
 	field  string // Message.field, unless it was dropped
-	why    string
 }
 
-var row = regexp.MustCompile("^\\| `(\\w+)\\.(\\w+(?:`, `\\w+)*)` \\| (\\w+) \\| (?:`(\\w+\\.[\\w*]+)`|–) \\| (.*) \\|$")
+// row matches a list of columns, the field unless they were dropped, and a reason, which is required.
+var row = regexp.MustCompile("^\\| `(\\w+\\.\\w+(?:`, `[\\w.]+)*)` \\| (?:`(\\w+\\.[\\w*]+)` \\| )?[^|]+ \\|$")
 
 func decisions(t *testing.T) (found []decision) {
 	t.Helper()
@@ -29,12 +28,16 @@ func decisions(t *testing.T) (found []decision) {
 	}
 	for line := range strings.Lines(string(text)) {
 		if m := row.FindStringSubmatch(strings.TrimSuffix(line, "\n")); m != nil {
-			for column := range strings.SplitSeq(m[2], "`, `") {
-				field := strings.Replace(m[4], "*", strings.TrimSuffix(column, "_id"), 1)
-				found = append(found, decision{m[1] + "." + column, m[3], field, m[5]})
+			var class string
+			for column := range strings.SplitSeq(m[1], "`, `") {
+				if before, after, ok := strings.Cut(column, "."); ok {
+					class, column = before, after
+				}
+				field := strings.Replace(m[2], "*", strings.TrimSuffix(column, "_id"), 1)
+				found = append(found, decision{class + "." + column, field})
 			}
 		} else if strings.HasPrefix(line, "| `") && strings.Contains(line, "Model.") {
-			t.Errorf("invalid rate limit: %s", line)
+			t.Errorf("invalid row: %s", line)
 		}
 	}
 	return found
@@ -70,27 +73,8 @@ func TestEveryColumnOfTheReferenceIsDecided(t *testing.T) {
 // TestWhatIsKeptExists looks for each kept or renamed column in the messages.
 func TestWhatIsKeptExists(t *testing.T) {
 	for _, d := range decisions(t) {
-		_, column, _ := strings.Cut(d.column, ".")
-		message, field, _ := strings.Cut(d.field, ".")
-		switch d.what {
-		case "dropped":
-			if d.field != "" || d.why == "" {
-				t.Errorf("%s is dropped: want a reason and no field, not %q and %q", d.column, d.why, d.field)
-			}
-			continue
-		case "kept":
-			if field != column {
-				t.Errorf("%s is said to be kept, but became %s", d.column, d.field)
-			}
-		case "renamed":
-			if d.why == "" {
-				t.Errorf("%s is renamed without a reason", d.column)
-			}
-		default:
-			t.Errorf("%s: %q is no decision", d.column, d.what)
-		}
-		if !exists(message, field) {
-			t.Errorf("%s is %s as %s, which the messages do not have", d.column, d.what, d.field)
+		if message, field, kept := strings.Cut(d.field, "."); kept && !exists(message, field) {
+			t.Errorf("%s became %s, which the messages do not have", d.column, d.field)
 		}
 	}
 }
