@@ -182,8 +182,10 @@ func (s *Scope) findSocket(view kv.View, class, method string) string {
 	if o, _ := model.Get(view, messages.Kind_KIND_SOCKET, class+"."+method); matches(o) {
 		return o.Id
 	}
-	if found, _ := model.ListSeen(view, messages.Kind_KIND_SOCKET, model.Filter{Processor: s.Processor}, matches, "", 1); len(found) > 0 {
-		return found[0].Id
+	for _, o := range classes.SocketsNear(view, s.Processor, s.Class) {
+		if matches(o) {
+			return o.Id
+		}
 	}
 	return ""
 }

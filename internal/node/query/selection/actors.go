@@ -32,16 +32,10 @@ func FindClass(view kv.View, name string) *Class {
 		return c
 	}
 	c.Route = model.ClassRoute(view, c.Processor, c.Name)
-	for after := ""; ; {
-		sockets, _ := model.List(view, messages.Kind_KIND_SOCKET, model.Filter{Processor: c.Processor.Id}, after, 0)
-		for _, o := range sockets {
-			c.addSocket(o)
-		}
-		if len(sockets) < messages.MaxPageRows {
-			return c
-		}
-		after = sockets[len(sockets)-1].Id
+	for _, o := range classes.SocketsNear(view, c.Processor.Id, c.Name) {
+		c.addSocket(o)
 	}
+	return c
 }
 
 func (c *Class) addSocket(o *messages.Object) {

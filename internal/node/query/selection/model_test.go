@@ -3,6 +3,7 @@ package selection
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -13,18 +14,27 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// shopModel has the class shop.Cart, whose method add has the socket store.Cart.add.
-func shopModel(t *testing.T) kv.View {
+// shopModel has the class shop.Cart, whose method add has the socket store.Cart.add. The processor's other functions
+// also have sockets.
+func shopModel(t testing.TB, others int) kv.View {
+	functions := []*messages.Function{{Name: "Cart.add", Kind: messages.FunctionKind_FUNCTION_METHOD}}
+	for i := range others {
+		functions = append(functions, &messages.Function{Name: fmt.Sprint("other", i)})
+	}
 	id := func(n int) string { return messages.DeriveCallID("object", "", uint64(n), 1).String() }
 	commands := []proto.Message{
 		&messages.Found{NetworkId: "net", Name: "net", Partitions: 2, Founder: &messages.NodeInfo{Id: "a", Name: "a", Boot: 1, FeatureLevel: messages.FeatureLevel}},
 		&messages.RaiseFeatureLevel{Level: messages.FeatureLevel},
-		&messages.Create{Functions: []*messages.Function{{Name: "Cart.add", Kind: messages.FunctionKind_FUNCTION_METHOD}},
+		&messages.Create{Functions: functions,
 			Object: &messages.Object{Id: id(0), Name: "shop", Kind: messages.Kind_KIND_PROCESSOR,
 				Spec: &messages.Object_Processor{Processor: &messages.Processor{Gitrepo: "file:///shop", Module: "shop", ResolvedCommit: "c1"}}}},
 		&messages.Create{Object: &messages.Object{Id: id(1), Name: "carts", Kind: messages.Kind_KIND_QUEUE, Spec: &messages.Object_Queue{Queue: new(messages.Queue)}}},
 		&messages.Create{Object: &messages.Object{Id: id(2), Name: "store.Cart.add", Kind: messages.Kind_KIND_SOCKET,
 			Spec: &messages.Object_Socket{Socket: &messages.Socket{Queue: "carts", Processor: "shop", Function: "Cart.add"}}}},
+	}
+	for i, f := range functions[1:] {
+		commands = append(commands, &messages.Create{Object: &messages.Object{Id: id(3 + i), Name: f.Name, Kind: messages.Kind_KIND_SOCKET,
+			Spec: &messages.Object_Socket{Socket: &messages.Socket{Queue: "carts", Processor: "shop", Function: f.Name}}}})
 	}
 	state := kv.NewMap()
 	for i, m := range commands {
@@ -37,7 +47,7 @@ func shopModel(t *testing.T) kv.View {
 }
 
 func TestRequestIsResolvedAgainstTheModel(t *testing.T) {
-	view := shopModel(t)
+	view := shopModel(t, 0)
 	s, err := Parse(view, "erase", &messages.EraseRequest{Class: "shop.Cart", Actors: []string{"shop.Cart/1", "store.Cart/1", "store.Cart/2"}})
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package classes
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -50,18 +51,29 @@ func FindClass(view kv.View, name string) (processor *messages.Object, class str
 	return nil, ""
 }
 
-// hasClass reports whether Classes includes a name. It reads only the tasks of that class, which are adjacent in the
-// index of names.
+// hasClass reports whether Classes includes a name.
 func hasClass(view kv.View, processor *messages.Object, class string) bool {
 	level := store.FeatureLevel(view)
-	if level < messages.LevelConcurrency { // see SocketsNear
-		return slices.Contains(Classes(view, processor.Id), class)
+	for o := range tasksNear(view, processor, class) {
+		if name, _ := messages.SplitMethodAt(level, o.GetTask().Function); name == class && o.GetTask().Kind.Method() {
+			return true
+		}
 	}
-	prefix := store.NameKey(messages.Kind_KIND_TASK, processor.Name+"."+class+".")
-	return slices.ContainsFunc(store.KeysBelow(view, prefix), func(method string) bool {
-		task := store.Load(view, messages.Kind_KIND_TASK, store.TaskID(processor.Id, class+"."+method)).GetTask()
-		return !strings.Contains(method, ".") && task.GetKind().Method()
-	})
+	return false
+}
+
+// tasksNear yields, by name, some of a processor's tasks, including those of a class. See SocketsNear.
+func tasksNear(view kv.View, processor *messages.Object, class string) iter.Seq[*messages.Object] {
+	if store.FeatureLevel(view) < messages.LevelConcurrency {
+		return slices.Values(store.Tasks(view, processor.GetId()))
+	}
+	return func(yield func(*messages.Object) bool) {
+		for _, rest := range store.KeysBelow(view, store.NameKey(messages.Kind_KIND_TASK, processor.GetName()+"."+class+".")) {
+			if o := store.Load(view, messages.Kind_KIND_TASK, store.TaskID(processor.GetId(), class+"."+rest)); o != nil && !yield(o) {
+				return
+			}
+		}
+	}
 }
 
 // IsResultStore reports whether a class holds a Celery application's results. They expire, so an
@@ -133,13 +145,13 @@ func OtherMethods(c Context, o *messages.Object) []*messages.Object {
 // A task's name is
 // PROCESSOR.FUNCTION, so a class's tasks are adjacent in the index of names. Older nodes do not use that
 // index, and tasks of two processors can have the same name, so the rule depends on the level.
-func SocketsNear(c Context, processor, class string) (sockets []*messages.Object) {
-	if store.FeatureLevel(c) < messages.LevelConcurrency {
-		return store.Referring(c, store.Reference{Kind: messages.Kind_KIND_PROCESSOR, ID: processor}, messages.Kind_KIND_SOCKET)
+func SocketsNear(view kv.View, processor, class string) (sockets []*messages.Object) {
+	if store.FeatureLevel(view) < messages.LevelConcurrency {
+		return store.Referring(view, store.Reference{Kind: messages.Kind_KIND_PROCESSOR, ID: processor}, messages.Kind_KIND_SOCKET)
 	}
-	name := store.Load(c, messages.Kind_KIND_PROCESSOR, processor).GetName()
-	for _, rest := range store.KeysBelow(c, store.NameKey(messages.Kind_KIND_TASK, name+"."+class+".")) {
-		sockets = append(sockets, store.Referring(c, store.Reference{Kind: messages.Kind_KIND_TASK, ID: store.TaskID(processor, class+"."+rest)}, messages.Kind_KIND_SOCKET)...)
+	name := store.Load(view, messages.Kind_KIND_PROCESSOR, processor).GetName()
+	for _, rest := range store.KeysBelow(view, store.NameKey(messages.Kind_KIND_TASK, name+"."+class+".")) {
+		sockets = append(sockets, store.Referring(view, store.Reference{Kind: messages.Kind_KIND_TASK, ID: store.TaskID(processor, class+"."+rest)}, messages.Kind_KIND_SOCKET)...)
 	}
 	store.SortBy(sockets, store.ByName)
 	return sockets

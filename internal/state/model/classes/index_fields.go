@@ -91,7 +91,7 @@ func FollowIndexCommit(c Context, o *messages.Object, commit string) {
 
 // StateSchema returns the JSON Schema of a class in a processor's current code, or "" if it is unknown.
 func StateSchema(view kv.View, processor, class string) string {
-	for _, o := range store.Tasks(view, processor) {
+	for o := range tasksNear(view, store.Load(view, messages.Kind_KIND_PROCESSOR, processor), class) {
 		task := o.GetTask()
 		if name, _ := messages.SplitMethod(task.Function); name == class && !task.Retired && task.StateSchema != "" {
 			return task.StateSchema
