@@ -36,6 +36,9 @@ func (ctx *Context) UpdateCredit(l *slot.Slot) {
 // Settle adds a socket to its processor's ring if it has calls to lease, and removes it otherwise.
 // It runs after every change to a socket.
 func (ctx *Context) Settle(k *socket.Socket) {
+	if k.Stage == socket.Queue && ctx.Partition.Level >= messages.Level080 {
+		return // it has no processor, and the command would load and delete an empty one
+	}
 	p := ctx.Processor(k.Config.Processor)
 	if k.Leasable() {
 		ctx.JoinTurns(p, k)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/outbox"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/letters"
@@ -39,6 +40,25 @@ func TestPublishThatGoesNowhereIsRefused(t *testing.T) {
 	w.Queue("fanout", "A")
 	(&partition.Machine{Group: Partition}).RejectOldKeys(w.State, w.Now)
 	w.Refuse(messages.Invalid, "too old to check", old)
+}
+
+// A queue has no processor. Replicas compare their writes, so older levels must still delete an empty one.
+func TestPublishDeletesNoEmptyProcessor(t *testing.T) {
+	for _, level := range []uint32{messages.Level080 - 1, messages.Level080} {
+		w := NewWorldAt(t, level)
+		w.Queue("fanout", "A")
+		command, _ := messages.NewCommand(PublishOf("p", ""))
+		over, deletes := kv.NewOverlay(w.State), false
+		if r, err := (&partition.Machine{Group: Partition, Supports: messages.FeatureLevel}).Apply(over, w.Index+1, w.Now, command); err != nil || r.Reply.Error != nil {
+			t.Fatal(r.Reply, err)
+		}
+		for write := range over.Writes() {
+			deletes = deletes || string(write.Key) == "P/"
+		}
+		if deletes != (level < messages.Level080) {
+			t.Errorf("level %d deletes it: %t", level, deletes)
+		}
+	}
 }
 
 func TestPublishIsBounded(t *testing.T) {
