@@ -29,8 +29,10 @@ func matchAnswer(m string, value int) *messages.AnswerSocket {
 }
 
 // crowd suspends calls that wait for the match "m", and returns the last one's name. One command wakes fewer.
-func (w world) crowd() (last string) {
-	for i := range 20 {
+func (w world) crowd() (last string) { return w.crowdOf(20) }
+
+func (w world) crowdOf(n int) (last string) {
+	for i := range n {
 		last = fmt.Sprint("f", i)
 		changes := awaitsMatch("m")
 		changes.Awaits = append(changes.Awaits, &messages.Awaited{Event: "ping"})
@@ -54,6 +56,36 @@ func TestLargeDeliveryDelaysNoOtherMatch(t *testing.T) {
 	w.Ticks()
 	w.turn(last, "go 1")
 	w.turn("f0", "go 3")
+}
+
+func TestDeliveryWakesManyCallsOnlyInAnIdlePartition(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		level  uint32
+		calls  int // that arrive just before the tick
+		parent []byte
+		slow   bool
+	}{
+		{name: "idle", level: messages.Level080},
+		{name: "earlier level", level: messages.Level080 - 1, slow: true},
+		{name: "a client's call", level: messages.Level080, calls: 1, slow: true},
+		{name: "some children", level: messages.Level080, calls: 10, parent: ID("f0").Bytes()},
+		{name: "many children", level: messages.Level080, calls: 1000, parent: ID("f0").Bytes(), slow: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := worldAt(t, c.level)
+			last := w.crowdOf(25)
+			w.Do(matchAnswer("m", 1))
+			w.Later(time.Second.Microseconds())
+			if c.calls > 0 {
+				batch := BatchOf("A", "others", c.calls)
+				batch.Parent = c.parent
+				w.Do(batch)
+			}
+			w.Do(&messages.Tick{})
+			want(t, "the last call is suspended", w.Get(last).Held == messages.Hold_HOLD_SUSPENDED, c.slow)
+		})
+	}
 }
 
 func TestTurnTakesAnAnswerThatItsDeliveryHasNotReached(t *testing.T) {

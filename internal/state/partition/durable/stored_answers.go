@@ -2,6 +2,7 @@ package durable
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -97,7 +98,29 @@ const (
 	// receiversPerTick limits those of each later command. If more woke together, their turns would fill the
 	// partition's log entries, and its other calls would wait behind those.
 	receiversPerTick = 8
+	// idleReceivers is the limit instead while the partition is idle.
+	idleReceivers = 256
+
+	// A partition is idle if it has accepted only child calls, and at most idleChildren, for idleTime. The woken
+	// calls may have started those.
+	idleTime     = 100 * time.Millisecond
+	idleChildren = 512
 )
+
+// isIdle reports whether many calls can wake together without delaying others.
+func isIdle(ctx *apply.Context) bool {
+	view, children := call.ReadAhead(ctx.Tx, false), uint64(0)
+	for r := range call.Descend(view, call.Last) {
+		rec := call.At(view, call.Place{Seq: r.Last, Block: r.Block})
+		if rec.Received <= ctx.Now-idleTime.Microseconds() {
+			break
+		}
+		if children += r.Len(); len(rec.Parent) == 0 || children > idleChildren {
+			return false
+		}
+	}
+	return true
+}
 
 func deliverLater(ctx *apply.Context, topic match.Topic, d match.Delivery) {
 	topic.SetDelivery(ctx.Tx, d)
@@ -107,7 +130,11 @@ func deliverLater(ctx *apply.Context, topic match.Topic, d match.Delivery) {
 // continueDelivery advances a topic's delivery, and returns the amount of work.
 func continueDelivery(ctx *apply.Context, topic match.Topic) int {
 	d, _ := topic.Delivery(ctx.Tx)
-	next, work := notifyCalls(ctx, topic, d.From, ctx.Cap(receiversPerTick))
+	limit := receiversPerTick
+	if ctx.Partition.Level >= messages.Level080 && isIdle(ctx) {
+		limit = idleReceivers
+	}
+	next, work := notifyCalls(ctx, topic, d.From, ctx.Cap(limit))
 	switch {
 	case next != 0:
 		deliverLater(ctx, topic, match.Delivery{From: next, Again: d.Again})
