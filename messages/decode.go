@@ -77,6 +77,16 @@ func decodeFrom(r reader, t CommandType, before proto.Message) (m proto.Message,
 	return m, !r.bad
 }
 
+// DecodeCall reads a call, which shares no memory with b.
+func DecodeCall(b []byte) (*Call, error) {
+	r := newReader(b, false)
+	if c := r.call(); !r.bad {
+		return c, nil
+	}
+	c := new(Call)
+	return c, proto.Unmarshal(b, c)
+}
+
 // DecodeArguments reads arguments, and copies what it gives.
 func DecodeArguments(b []byte) (*Arguments, error) {
 	r := newReader(b, false)

@@ -29,31 +29,10 @@ func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messag
 	if err != nil {
 		return nil, err
 	}
-	query, err := s.callQuery(bounded, op, m)
+	pages, err := s.startMerge(ctx, bounded, m)
 	if err != nil {
 		return nil, err
 	}
-	groups, err := s.reads.Partitions(bounded)
-	if err != nil {
-		return nil, rpc.Annotate(ctx, err, op, subject)
-	}
-	begin, err := ParsePageToken(op, m.PageToken)
-	if err != nil {
-		return nil, err
-	}
-	for _, place := range m.After {
-		if s.sockets.IsLost(messages.GroupID(place.GetGroup())) { // a replica must still have applied it
-			continue
-		}
-		if _, err := s.reads.Index(bounded, messages.GroupID(place.GetGroup()), place); err != nil {
-			return nil, rpc.Annotate(ctx, err, op, subject)
-		}
-	}
-	after := m.After
-	if m.PageToken == "" {
-		after = append(s.listPositions(bounded, groups), after...)
-	}
-	pages := newMerge(s.cluster, query, groups, begin, after)
 	if err := pages.skip(bounded, skip); err != nil {
 		return nil, rpc.Annotate(ctx, err, op, subject)
 	}
@@ -80,6 +59,36 @@ func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messag
 		response.NextPageToken = FormatPageToken(pages.places())
 	}
 	return connect.NewResponse(response), nil
+}
+
+// startMerge returns the merge for a request, at its page token. bounded limits the time.
+func (s *Service) startMerge(ctx, bounded context.Context, m *messages.ListCallsRequest) (*merge, error) {
+	const op, subject = "list", "calls"
+	query, err := s.callQuery(bounded, op, m)
+	if err != nil {
+		return nil, err
+	}
+	groups, err := s.reads.Partitions(bounded)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, subject)
+	}
+	begin, err := ParsePageToken(op, m.PageToken)
+	if err != nil {
+		return nil, err
+	}
+	for _, place := range m.After {
+		if s.sockets.IsLost(messages.GroupID(place.GetGroup())) { // a replica must still have applied it
+			continue
+		}
+		if _, err := s.reads.Index(bounded, messages.GroupID(place.GetGroup()), place); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+	}
+	after := m.After
+	if m.PageToken == "" {
+		after = append(s.listPositions(bounded, groups), after...)
+	}
+	return newMerge(s.cluster, query, groups, begin, after), nil
 }
 
 // InRun says whether a run has calls among those that a sight shows; nil: all.

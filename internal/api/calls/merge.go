@@ -21,6 +21,7 @@ type merge struct {
 	cluster backend.Cluster
 	query   *messages.ListCallsRequest // as each partition gets it, but for rows and place
 	parts   []*partitionCursor
+	chunk   int // the fewest rows to read from a partition; 0 unless more pages will be taken
 }
 
 // partitionCursor is one partition's list, read in chunks. A place is the number of a row
@@ -156,7 +157,7 @@ func (m *merge) fill(ctx context.Context, p *partitionCursor, wanted int, result
 		if p.read {
 			p.place = p.behind // a chunk may end behind its last row: others did not match
 		}
-		rows := min(wanted, messages.MaxPageRows)
+		rows := min(max(wanted, m.chunk), messages.MaxPageRows)
 		if buggify.On(buggify.SmallPage) {
 			rows = 1
 		}

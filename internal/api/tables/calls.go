@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -306,46 +307,45 @@ func listOf(q *Query) (*messages.ListCallsRequest, error) {
 	return request, nil
 }
 
-// pageOfCalls is the page size for reading calls. The first page is small, because it is often enough.
-const (
-	firstCalls  = 100
-	pageOfCalls = messages.MaxPageRows
-	withResults = 100
-)
+// firstCalls is the size of a list's first page. It is small, because it is often enough.
+const firstCalls = 100
 
-// listCalls reads a list page by page.
+// listCalls reads a list. Each row is valid until the next is read.
 func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequest, most int64) Rows {
-	var page []call
-	until, first := request.Until, true
 	request = proto.CloneOf(request)
 	request.Rows = firstCalls
-	return func() (any, error) {
-		for len(page) == 0 {
-			if !first && request.PageToken == "" {
-				return nil, nil
-			}
-			answer, err := r.callPage(ctx, request)
-			if err != nil {
+	var rows Rows
+	return func() (row any, err error) {
+		if rows == nil {
+			if rows, err = r.startList(ctx, request, most); err != nil {
 				return nil, err
-			}
-			if total := answer.Msg.Total; first && most == 0 && until == 0 && total > MostRead {
-				return nil, messages.Errorf(messages.Exhausted, Op, Subject, "the SQL statement would read too many calls: %d (limit %d)", total, MostRead).WithHint("%s", r.periodHint(ctx, request))
-			}
-			if err := r.count(len(answer.Msg.Calls), "calls"); err != nil {
-				return nil, err
-			}
-			page, first, request.PageToken = answer.Msg.Calls, false, answer.Msg.NextPageToken
-			if request.Rows, request.NoTotal = pageOfCalls, true; request.Results {
-				request.Rows = withResults
 			}
 		}
-		next := page[0]
-		if page = page[1:]; request.Ascend && until > 0 && next.Received >= until {
-			page, request.PageToken = nil, ""
+		if row, err = rows(); row != nil && request.Ascend && request.Until > 0 && row.(call).Received >= request.Until {
+			rows = list([]call(nil))
 			return nil, nil
 		}
-		return next, nil
+		return row, err
 	}
+}
+
+// startList reads the first page of a list, and returns an error if the statement would read too many calls.
+func (r *reading) startList(ctx context.Context, request *messages.ListCallsRequest, most int64) (Rows, error) {
+	response, err := r.callPage(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	first := response.Msg
+	if most == 0 && request.Until == 0 && first.Total > MostRead {
+		return nil, messages.Errorf(messages.Exhausted, Op, Subject, "the SQL statement would read too many calls: %d (limit %d)", first.Total, MostRead).WithHint("%s", r.periodHint(ctx, request))
+	}
+	if err := r.count(len(first.Calls), "calls"); err != nil || first.NextPageToken == "" {
+		return list(first.Calls), err
+	}
+	rest := proto.CloneOf(request)
+	rest.PageToken, rest.NoTotal = first.NextPageToken, true
+	scan := sync.OnceValue(func() Rows { return r.scanCalls(ctx, rest) })
+	return concat(list(first.Calls), func() (any, error) { return scan()() }), nil
 }
 
 // costOf returns a call's cost, or nil if no limit has counted it.

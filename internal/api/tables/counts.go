@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -94,7 +96,7 @@ func groupCalls(calls Rows) (groups []*group, err error) {
 		c := next.(call)
 		g := known[[2]string{c.State, c.Socket}]
 		if g == nil {
-			g = &group{example: c}
+			g = &group{example: proto.CloneOf(c)}
 			known[[2]string{c.State, c.Socket}], groups = g, append(groups, g)
 		}
 		g.size, g.ids = g.size+1, append(g.ids, c.Id)

@@ -3,10 +3,12 @@ package tables
 import (
 	"context"
 	"slices"
+	"sync"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/node/query/callinfo"
 	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/messages"
 )
@@ -15,6 +17,8 @@ import (
 type (
 	Calls interface {
 		ListCalls(context.Context, *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error)
+		Scan(*messages.ListCallsRequest) func(context.Context) (page []*messages.Call, more bool, err error)
+		Listed(context.Context, *messages.Call, *callinfo.Buffer) *messages.CallInfo
 		GetCall(context.Context, *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error)
 		Whole(ctx context.Context, query *messages.CallQuery, after *messages.Position) (*messages.Call, *messages.Position, error)
 	}
@@ -49,6 +53,8 @@ type reading struct {
 	objects map[messages.Kind]*objects
 	hint    string // how to narrow the scan that was opened last
 	fetched call   // the last call whose large values were read
+
+	prefetching sync.WaitGroup
 }
 
 func newReading(sources Sources) *reading {
@@ -72,6 +78,42 @@ func (r *reading) callPage(ctx context.Context, m *messages.ListCallsRequest) (*
 		return nil, err
 	}
 	return r.Calls.ListCalls(ctx, connect.NewRequest(m))
+}
+
+// scanCalls reads a list without a total. It reads the next page while the engine processes one. Each row is
+// valid until the next is read.
+func (r *reading) scanCalls(ctx context.Context, m *messages.ListCallsRequest) Rows {
+	type page struct {
+		calls []*messages.Call
+		more  bool
+		err   error
+	}
+	scan, pages := r.Calls.Scan(m), make(chan page, 1)
+	read := func() {
+		next := page{err: r.checkQuorums(ctx)}
+		if next.err == nil {
+			next.calls, next.more, next.err = scan(ctx)
+		}
+		pages <- next
+	}
+	r.prefetching.Go(read)
+	current, buffer := page{more: true}, new(callinfo.Buffer)
+	return func() (any, error) {
+		for len(current.calls) == 0 && current.more && current.err == nil {
+			if current = <-pages; current.err == nil {
+				current.err = r.count(len(current.calls), "calls")
+			}
+			if current.more && current.err == nil {
+				r.prefetching.Go(read)
+			}
+		}
+		if len(current.calls) == 0 || current.err != nil {
+			return nil, current.err
+		}
+		next := current.calls[0]
+		current.calls = current.calls[1:]
+		return r.Calls.Listed(ctx, next, buffer), nil
+	}
 }
 
 func (r *reading) letterPage(ctx context.Context, m *messages.ListDeadRequest) (*connect.Response[messages.ListDeadResponse], error) {

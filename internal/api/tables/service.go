@@ -96,6 +96,8 @@ func (s *Service) Select(ctx context.Context, request *connect.Request[messages.
 	}
 	answer := &answer{rows: rows}
 	reads := newReading(s.sources)
+	defer reads.prefetching.Wait()
+	defer cancel()
 	err = s.engine(bounded, m.Statement, reads.tables(), answer)
 	if err != nil && ctx.Err() == nil && errors.Is(bounded.Err(), context.DeadlineExceeded) {
 		err = messages.Errorf(messages.Exhausted, Op, Subject, "the statement took longer than %v", statementTimeout).WithHint("%s", reads.hint)

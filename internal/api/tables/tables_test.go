@@ -89,6 +89,41 @@ func TestStatementsRead(t *testing.T) {
 	}
 }
 
+// The calls fill several pages, and the large results end some pages early.
+func TestLongListsHaveEachCallOnce(t *testing.T) {
+	s := serve(t)
+	const calls, large = 1150, 24
+	submit := func(data ...string) {
+		batch, err := s.Tasks.SubmitBatch(s.Within(), connect.NewRequest(&messages.SubmitBatchRequest{Socket: "sample.emit_one", Data: data}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		first, _ := messages.ParseCallID(batch.Msg.First)
+		if _, err := s.Tasks.Result(s.Within(), connect.NewRequest(&messages.ResultRequest{Id: first.At(len(data) - 1).String()})); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i := range large {
+		submit(fmt.Sprintf(`"%0200000d"`, i))
+	}
+	var numbers []string
+	for i := range calls {
+		numbers = append(numbers, fmt.Sprint(i))
+	}
+	submit(numbers...)
+	all := calls + large + len(s.ids)
+	for statement, want := range map[string]string{
+		"select count(*), count(distinct id) from call":                                             fmt.Sprintf("[%d,%[1]d]", all),
+		"select count(*), count(distinct result) from call where socket = 'sample.emit_one'":        fmt.Sprintf("[%d,%[1]d]", calls+large+1),
+		"select count(*) from call where state = 'finished' and length(result) = 200002":            fmt.Sprintf("[%d]", large),
+		"select count(distinct id) from (select id, result from call order by received limit 1160)": "[1160]",
+	} {
+		if got, err := s.rows(statement); err != nil || !slices.Equal(got, []string{want}) {
+			t.Errorf("%s\n%v, %v; want %v", statement, got, err, want)
+		}
+	}
+}
+
 func TestColumnTagFindsCallsAndLeavesAliasesAlone(t *testing.T) {
 	s := serve(t)
 	for _, tags := range [][]string{{"order=7", "shop=a"}, {"order=8", "shop=a"}} {

@@ -42,9 +42,9 @@ func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *m
 	page.Next = l.walk(from, 0, func(rec *call.Record) (more bool) {
 		w.explain(rec)
 		if q.List.Inputs {
-			call.FillInput(view, rec)
+			call.FillInput(l.view, rec)
 		}
-		call.Fill(view, rec)
+		call.Fill(l.view, rec)
 		page.Calls = append(page.Calls, rec.Call)
 		return len(page.Calls) < rows
 	})
@@ -80,6 +80,7 @@ type search struct {
 	key   string   // mailbox key; empty matches any
 	texts [][]byte // lowercase alternatives, one of which must occur; empty matches any call
 
+	lower   []byte // a buffer
 	looked  int64
 	reached int64 // when the last searched call was received
 }
@@ -182,6 +183,29 @@ func (s *search) in(value []byte) bool {
 	if len(value) == 0 {
 		return false
 	}
-	small := bytes.ToLower(value)
-	return slices.ContainsFunc(s.texts, func(text []byte) bool { return bytes.Contains(small, text) })
+	s.lower = appendLower(s.lower[:0], value)
+	return slices.ContainsFunc(s.texts, func(text []byte) bool { return bytes.Contains(s.lower, text) })
 }
+
+// appendLower appends bytes.ToLower(text), and allocates nothing for ASCII.
+func appendLower(to, text []byte) []byte {
+	start := len(to)
+	to = append(to, text...)
+	for i, c := range text {
+		if c >= utf8.RuneSelf {
+			return append(to[:start+i], bytes.ToLower(text[i:])...)
+		}
+		to[start+i] = lowerASCII[c]
+	}
+	return to
+}
+
+// lowerASCII maps each ASCII character to its lower case. A branch would be slower, because it is often mispredicted.
+var lowerASCII = func() (table [utf8.RuneSelf]byte) {
+	for c := range table {
+		if table[c] = byte(c); 'A' <= c && c <= 'Z' {
+			table[c] += 'a' - 'A'
+		}
+	}
+	return table
+}()

@@ -18,6 +18,9 @@ import (
 // defaultRows is how many rows a page has that does not say.
 const defaultRows = 10
 
+// maxListedBytes is the size of results and outputs at which a page ends early.
+const maxListedBytes = 4 << 20
+
 // maxAtGates bounds the messages at gates that are counted for one page.
 const maxAtGates = 1000
 
@@ -66,6 +69,7 @@ func listCalls(l *listing, q *messages.ListCallsRequest, cursor []byte, skip int
 	if q.Until > 0 && !q.Ascend {
 		from = upTo(view, q.Until, from)
 	}
+	size := 0
 	page.Next = l.walk(from, uint64(max(skip, 0)), func(rec *call.Record) (more bool) {
 		w.explain(rec)
 		if q.Inputs {
@@ -75,7 +79,8 @@ func listCalls(l *listing, q *messages.ListCallsRequest, cursor []byte, skip int
 			call.Fill(view, rec)
 		}
 		page.Calls = append(page.Calls, rec.Call)
-		return len(page.Calls) < rows
+		size += len(rec.Result) + len(rec.Output)
+		return len(page.Calls) < rows && size < maxListedBytes
 	})
 	if l.omit != nil {
 		l.omit.finish(view, page)
@@ -122,7 +127,7 @@ func newShownListing(view kv.View, q *messages.ListCallsRequest) *listing {
 }
 
 func newListing(view kv.View, q *messages.ListCallsRequest) *listing {
-	l := &listing{view: view, socket: q.Socket, states: readStates(q.States, q.Unfinished), ascend: q.Ascend, sight: q.Sight, tags: q.Tags, skipProtected: q.SkipProtected}
+	l := &listing{view: call.ReadAhead(view, q.Ascend), socket: q.Socket, states: readStates(q.States, q.Unfinished), ascend: q.Ascend, sight: q.Sight, tags: q.Tags, skipProtected: q.SkipProtected}
 	switch {
 	case q.Socket == messages.WorkflowSocket:
 		l.name = q.Name

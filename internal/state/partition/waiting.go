@@ -14,6 +14,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
+	"github.com/elasticcode/flow/internal/state/partition/state/stateindex"
 	"github.com/elasticcode/flow/internal/state/partition/state/workflow"
 	"github.com/elasticcode/flow/internal/state/queueroute"
 	"github.com/elasticcode/flow/messages"
@@ -40,6 +41,9 @@ func newWaits(view kv.View, now int64) *waits {
 
 // explain says in the call what it waits for; nothing, once it has ended.
 func (w *waits) explain(rec *call.Record) {
+	if stateindex.Of(rec.State) != stateindex.Open {
+		return
+	}
 	why := w.why(rec)
 	rec.Waiting, rec.Cause = why.Text, why.Cause
 	if rec.State == messages.CallState_RUNNING {

@@ -13,12 +13,18 @@ import (
 )
 
 // Info is a call as people see it, in one piece with what it points to.
-func Info(c *messages.Call) *messages.CallInfo {
-	told := new(struct {
-		info           messages.CallInfo
-		result, output string
-	})
-	info, id := &told.info, messages.CallIDFrom(c.Id)
+func Info(c *messages.Call) *messages.CallInfo { return new(Buffer).Info(c) }
+
+// Buffer is the memory of one CallInfo.
+type Buffer struct {
+	info           messages.CallInfo
+	result, output string
+}
+
+// Info is like the function Info, but overwrites the buffer's previous result.
+func (b *Buffer) Info(c *messages.Call) *messages.CallInfo {
+	*b = Buffer{}
+	info, id := &b.info, messages.CallIDFrom(c.Id)
 	info.Id, info.Name, info.Socket, info.State, info.Owner = IDText(c.Id), c.Name, c.Name, StateWord(c.State), c.Owner
 	if (c.Socket == messages.WorkflowSocket || len(c.Workflow) > 0) && c.State == messages.CallState_QUEUED {
 		info.State = "running" // it waits for nothing but its steps, or those of the workflow that its function answered with
@@ -72,8 +78,8 @@ func Info(c *messages.Call) *messages.CallInfo {
 	if r, large := messages.ReadReference(c.Output); large {
 		info.OutputSize = r.Size
 	} else if len(c.Output) > 0 {
-		told.output = textOf(messages.ExportBlobs(c.Output, id))
-		info.Output = &told.output
+		b.output = textOf(messages.ExportBlobs(c.Output, id))
+		info.Output = &b.output
 	}
 	if _, large := messages.ReadReference(c.Artifacts); !large {
 		info.Artifacts = string(messages.ExportBlobs(c.Artifacts, id))
@@ -81,8 +87,8 @@ func Info(c *messages.Call) *messages.CallInfo {
 	if r, large := messages.ReadReference(c.Result); large {
 		info.ResultSize = r.Size
 	} else if len(c.Result) > 0 {
-		told.result = textOf(messages.ExportBlobs(c.Result, id))
-		info.Result = &told.result
+		b.result = textOf(messages.ExportBlobs(c.Result, id))
+		info.Result = &b.result
 	}
 	return info
 }

@@ -48,6 +48,12 @@ func (b *Block) encode() []byte {
 
 // OpenBlock reads what the calls of a block have in common.
 func OpenBlock(view kv.View, last uint64) *Block {
+	if v, ok := view.(*readAhead); ok {
+		if v.block == nil || v.block.last != last {
+			v.block = OpenBlock(v.View, last)
+		}
+		return v.block
+	}
 	value, ok := view.Get(key(blocks, last))
 	if !ok {
 		codec.Fail("block %d is missing", last)
@@ -64,8 +70,8 @@ func HasBlock(view kv.View, last uint64) bool {
 // readBlock reads a block, which shares the value's memory.
 func readBlock(last uint64, value []byte) *Block {
 	r := codec.Reader{What: "block", Rest: value}
-	b := &Block{last: last, expires: int64(r.Uint()), common: new(messages.Call)}
-	decode(r.Bytes(r.Uint()), b.common, "block")
+	b := &Block{last: last, expires: int64(r.Uint())}
+	b.common = decode(r.Bytes(r.Uint()), "block")
 	if r.More() {
 		b.row = r.Rest
 	}

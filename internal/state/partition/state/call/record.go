@@ -7,7 +7,6 @@ import (
 	"iter"
 
 	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
@@ -176,8 +175,8 @@ func ToDrop(view kv.View, seqs []uint64) iter.Seq[*Record] {
 // decodeRecord reads what a record's value says.
 func decodeRecord(value []byte) *Record {
 	r := codec.Reader{What: "record of a call", Rest: value}
-	rec := &Record{Call: new(messages.Call), Block: r.Uint(), Expires: int64(r.Uint())}
-	decode(r.Rest, rec.Call, "record of a call")
+	rec := &Record{Block: r.Uint(), Expires: int64(r.Uint())}
+	rec.Call = decode(r.Rest, "record of a call")
 	rec.short, rec.Result = rec.Result, nil
 	return rec
 }
@@ -222,10 +221,12 @@ func At(view kv.View, p Place) *Record {
 	return rec
 }
 
-func decode(value []byte, into proto.Message, what string) {
-	if err := proto.Unmarshal(value, into); err != nil {
+func decode(value []byte, what string) *messages.Call {
+	c, err := messages.DecodeCall(value)
+	if err != nil {
 		codec.Fail("decode %s: %v", what, err)
 	}
+	return c
 }
 
 // Keyed reports whether the call needs a permit of its key. A read-only method has a key, but needs none.
