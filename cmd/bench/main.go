@@ -54,7 +54,7 @@ func parse(args []string) (harness.Options, error) {
 	f.StringVar(&only, "only", "", "measure only what matches this `pattern`; cmd/bench/README.md lists the names")
 	f.IntVar(&o.Buffered, "buffered", 1_000_000, "number of queued calls when measuring memory and restart time")
 	f.IntVar(&o.Actors, "actors", 0, "number of idle actors for 'at rest' to compare with the -buffered calls, e.g. 10000000")
-	f.IntVar(&o.Sleepers, "suspended", 0, "number of suspended durable calls for 'at rest' to compare with the -buffered calls, e.g. 1000000")
+	f.IntVar(&o.Sleepers, "suspended", 0, "number of suspended durable calls in 'matches', and for 'at rest' to compare with the -buffered calls, e.g. 1000000")
 	f.IntVar(&o.Steps, "steps", 500, "number of steps in each durable function for 'steps and items'")
 	f.IntVar(&o.Replayed, "replayed", 10_000, "number of calls in the durable function for 'replay'")
 	f.IntVar(&o.Celery, "celery", 10_000, "number of tasks in each load of 'celery', 'Celery costs' and 'own queues', a multiple of 100")

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -22,8 +23,6 @@ const (
 	answeredCalls = 5000 // in each round
 	answerRounds  = 3
 	fewWaits      = 1000
-	wokenShare    = 10 // one answer wakes this fraction of Options.Sleepers
-	sharedMatch   = -1
 	bystanders    = 8 // calls in flight while others wake
 )
 
@@ -35,18 +34,14 @@ type matchBench struct {
 
 // Matches measures answers with a match. -suspended sets the number of other waits. It runs only on request.
 func Matches(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
-	if !o.Requests("matches") {
+	if !o.Requests("matches: answers") {
 		return nil
 	}
-	w, err := harness.StartNetwork(ctx, o, filepath.Join(dir, "matches"), 1)
+	b, err := startMatches(ctx, o, filepath.Join(dir, "matches"), r)
 	if err != nil {
 		return err
 	}
-	defer w.Close()
-	if err := (goBench{w, filepath.Join(w.Dir, "project"), r}).deploy(ctx, "cmd/bench/testdata/matches", []string{"--name=matches"}); err != nil {
-		return err
-	}
-	b := &matchBench{Network: w}
+	defer b.Close()
 	if _, err := b.suspend(ctx, socketByMatch, b.newMatches(fewWaits)); err != nil {
 		return err
 	}
@@ -63,7 +58,7 @@ func Matches(ctx context.Context, o harness.Options, dir string, r *report.Repor
 	if _, err := b.suspend(ctx, socketByMatch, b.newMatches(others-fewWaits)); err != nil {
 		return err
 	}
-	if err := settle(ctx, w); err != nil {
+	if err := settle(ctx, b.Network); err != nil {
 		return err
 	}
 	_, many, err := b.answerCosts(ctx)
@@ -71,7 +66,19 @@ func Matches(ctx context.Context, o harness.Options, dir string, r *report.Repor
 		return err
 	}
 	r.AddRatio(fmt.Sprintf("CPU time per answer with a match, %d other waits / %d", others, fewWaits), many, few)
-	return b.measureWaking(ctx, o, others/wokenShare, r)
+	return nil
+}
+
+func startMatches(ctx context.Context, o harness.Options, dir string, r *report.Report) (*matchBench, error) {
+	w, err := harness.StartNetwork(ctx, o, dir, 1)
+	if err != nil {
+		return nil, err
+	}
+	if err := (goBench{w, filepath.Join(w.Dir, "project"), r}).deploy(ctx, "cmd/bench/testdata/matches", []string{"--name=matches"}); err != nil {
+		w.Close()
+		return nil, err
+	}
+	return &matchBench{Network: w}, nil
 }
 
 func (b *matchBench) newMatches(n int) []int {
@@ -158,39 +165,80 @@ func (b *matchBench) returns(ctx context.Context, id, want string) error {
 	return err
 }
 
-// measureWaking compares the latency of another processor's calls before and while one answer wakes many calls.
-func (b *matchBench) measureWaking(ctx context.Context, o harness.Options, woken int, r *report.Report) error {
-	matches := make([]int, woken)
-	for i := range matches {
-		matches[i] = sharedMatch
+// Waking measures one answer that wakes -suspended calls. Each row runs only on request.
+func Waking(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
+	idle, loaded := o.Requests("matches: waking when idle"), o.Requests("matches: waking under load")
+	if !idle && !loaded {
+		return nil
 	}
-	ids, err := b.suspend(ctx, socketByMatch, matches)
+	b, err := startMatches(ctx, o, filepath.Join(dir, "waking"), r)
 	if err != nil {
 		return err
 	}
-	idle, err := b.callOthers(ctx, func() error { return harness.Pause(ctx, o.Each) })
-	if err != nil {
-		return err
-	}
-	began := time.Now()
-	waking, err := b.callOthers(ctx, func() error {
-		match := strconv.Itoa(sharedMatch)
-		if err := b.answer(ctx, match); err != nil {
+	defer b.Close()
+	woken := max(o.Sleepers, fewWaits)
+	if idle {
+		wake, err := b.suspendTogether(ctx, woken, "in an idle partition", r)
+		if err != nil {
 			return err
 		}
-		return b.returns(ctx, ids[len(ids)-1], match)
-	})
+		profiled := b.Network.Profiles.Take(ctx, "waking", o.Each)
+		if err := errors.Join(wake(), profiled()); err != nil {
+			return err
+		}
+	}
+	if !loaded {
+		return nil
+	}
+	return b.wakeUnderLoad(ctx, o, woken, r)
+}
+
+// wakeUnderLoad compares the latency of another processor's calls before and while one answer wakes many calls in
+// their partition.
+func (b *matchBench) wakeUnderLoad(ctx context.Context, o harness.Options, woken int, r *report.Report) error {
+	home, err := b.Partition(ctx, socketByMatch)
 	if err != nil {
 		return err
 	}
-	r.AddResource(1, fmt.Sprintf("time to wake %d calls", woken), time.Since(began).Seconds(), "s")
-	r.AddResource(1, "p99 of other calls before", idle.P99, "ms")
-	r.AddRatio(fmt.Sprintf("p99 of other calls, while %d calls wake / before", woken), waking.P99, idle.P99)
+	other, err := b.PlaceSocket(ctx, "other", func(partition uint32) bool { return partition == home })
+	if err != nil {
+		return err
+	}
+	wake, err := b.suspendTogether(ctx, woken, "under load", r)
+	if err != nil {
+		return err
+	}
+	before, err := b.callOthers(ctx, other, func() error { return harness.Pause(ctx, o.Each) })
+	if err != nil {
+		return err
+	}
+	waking, err := b.callOthers(ctx, other, wake)
+	if err != nil {
+		return err
+	}
+	r.AddResource(1, "p99 of other calls before", before.P99, "ms")
+	r.AddRatio(fmt.Sprintf("p99 of other calls, while %d calls wake / before", woken), waking.P99, before.P99)
 	return nil
 }
 
+// suspendTogether suspends n calls with the same match. wake answers them, and reports the time until the last has ended.
+func (b *matchBench) suspendTogether(ctx context.Context, n int, when string, r *report.Report) (wake func() error, err error) {
+	report.Progress("suspending %d calls", n)
+	shared := b.newMatches(1)
+	ids, err := b.suspend(ctx, socketByMatch, slices.Repeat(shared, n))
+	return func() error {
+		began, match := time.Now(), strconv.Itoa(shared[0])
+		if err := b.answer(ctx, match); err != nil {
+			return err
+		}
+		err := b.returns(ctx, ids[n-1], match)
+		r.AddResource(1, fmt.Sprintf("time to wake %d calls %s", n, when), time.Since(began).Seconds(), "s")
+		return err
+	}, err
+}
+
 // callOthers keeps some calls in flight until during returns.
-func (b *matchBench) callOthers(ctx context.Context, during func() error) (report.Figure, error) {
+func (b *matchBench) callOthers(ctx context.Context, socket string, during func() error) (report.Figure, error) {
 	const longest = time.Hour
 	loop, done := harness.NewLoop(longest), make(chan struct{})
 	var callers errgroup.Group
@@ -203,7 +251,7 @@ func (b *matchBench) callOthers(ctx context.Context, during func() error) (repor
 				default:
 				}
 				sent := time.Now()
-				err := b.Call(ctx, b.Clients[0], harness.SocketEcho)
+				err := b.Call(ctx, b.Clients[0], socket)
 				if loop.Record(sent, err); err != nil {
 					return err
 				}

@@ -19,6 +19,7 @@ const (
 	topicRounds   = 3
 	topicInFlight = 64
 	topicActors   = 1000
+	maxQueues     = 64 // that are created to find one in a certain partition
 )
 
 // topicBench has a network with the program testdata/topics.
@@ -69,13 +70,7 @@ func (b topicBench) drained(ctx context.Context, send func(context.Context) erro
 	if f.Failed > 0 {
 		return 0, fmt.Errorf("a send failed: %s", f.Error)
 	}
-	for open := true; open && err == nil; err = harness.Pause(ctx, 20*time.Millisecond) {
-		page, err := b.Clients[0].ListCalls(ctx, &messages.ListCallsRequest{Unfinished: true, Rows: 1, NoTotal: true})
-		if err != nil {
-			return 0, err
-		}
-		open = len(page.Calls) > 0
-	}
+	err = b.Drain(ctx)
 	return float64((b.CPUTime() - before).Microseconds()) / float64(sent.Load()), err
 }
 
@@ -86,14 +81,49 @@ func (b topicBench) publishing(topic string) func(context.Context) error {
 	}
 }
 
+// addQueue creates a queue with one socket, either in the socket's partition or in another. It returns a function that
+// publishes to it.
+func (b topicBench) addQueue(ctx context.Context, together bool) (send func(context.Context) error, err error) {
+	home, err := b.Partition(ctx, "topics.only")
+	if err != nil {
+		return nil, err
+	}
+	for i := range maxQueues {
+		name := fmt.Sprintf("together-%t-%d", together, i)
+		queue, err := b.Clients[0].Create(ctx, &messages.Object{Kind: messages.Kind_KIND_QUEUE, Name: name, Enabled: true,
+			Spec: &messages.Object_Queue{Queue: &messages.Queue{Qtype: "fanout"}}})
+		if err != nil {
+			return nil, err
+		}
+		if (queue.Object.GetQueue().Partition == home) != together {
+			continue
+		}
+		_, err = b.Clients[0].Create(ctx, &messages.Object{Kind: messages.Kind_KIND_SOCKET, Name: name, Enabled: true,
+			Spec: &messages.Object_Socket{Socket: &messages.Socket{Processor: "topics", Queue: name, Function: "topics.only"}}})
+		return func(ctx context.Context) error {
+			_, err := b.Clients[0].Publish(ctx, &messages.PublishRequest{Queue: name, Data: topicMessage()})
+			return err
+		}, err
+	}
+	return nil, fmt.Errorf("none of %d queues is in a suitable partition", maxQueues)
+}
+
 func (b topicBench) costs(ctx context.Context) error {
 	submit := func(ctx context.Context) error {
 		_, err := b.Clients[0].Submit(ctx, &messages.RunRequest{Socket: "topics.only", Data: topicMessage()})
 		return err
 	}
-	var costs [3][]float64
+	near, err := b.addQueue(ctx, true)
+	if err != nil {
+		return err
+	}
+	far, err := b.addQueue(ctx, false)
+	if err != nil {
+		return err
+	}
+	var costs [5][]float64
 	for range 1 + topicRounds {
-		for i, send := range []func(context.Context) error{submit, b.publishing("one"), b.publishing("four")} {
+		for i, send := range []func(context.Context) error{submit, b.publishing("one"), b.publishing("four"), near, far} {
 			profiled := b.Network.Profiles.Take(ctx, fmt.Sprint("topic costs ", i), b.Each)
 			micros, err := b.drained(ctx, send)
 			if err := errors.Join(err, profiled()); err != nil {
@@ -105,6 +135,8 @@ func (b topicBench) costs(ctx context.Context) error {
 	median := func(i int) float64 { return harness.MedianOf(costs[i][1:]) } // the first round warms up
 	b.report.AddRatio("the node's CPU time, a message to one subscriber / one submitted call", median(1), median(0))
 	b.report.AddRatio("the node's CPU time, a message to four subscribers / four submitted calls", median(2), 4*median(0))
+	b.report.AddRatio("the node's CPU time, a message to a queue with one socket / one submitted call", median(3), median(0))
+	b.report.AddRatio("the same, with the socket in another partition", median(4), median(0))
 	return nil
 }
 

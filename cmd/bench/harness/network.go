@@ -214,3 +214,16 @@ func (w *Network) Flowcli(ctx context.Context, want string, args ...string) erro
 	}
 	return err
 }
+
+// Drain waits until all calls have ended.
+func (w *Network) Drain(ctx context.Context) error {
+	for {
+		page, err := w.Clients[0].ListCalls(ctx, &messages.ListCallsRequest{Unfinished: true, Rows: 1, NoTotal: true})
+		if err != nil || len(page.Calls) == 0 {
+			return err
+		}
+		if err := Pause(ctx, 20*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}
