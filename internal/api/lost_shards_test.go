@@ -1,6 +1,7 @@
 package api_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/model/apps"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/messages"
 )
@@ -188,5 +191,60 @@ func TestSQLReturnsNoTotalWhileAShardIsLost(t *testing.T) {
 		if status != want || want == 503 && !strings.Contains(text, "partition 2 has no quorum") {
 			t.Errorf("%s: %d %s", statement, status, text)
 		}
+	}
+}
+
+// A node can need some seconds to learn of an outage, and must not trust the remaining replica meanwhile.
+func TestNoResultComesFromTheListOfALostShard(t *testing.T) {
+	for _, isKnown := range []bool{true, false} {
+		s := newLoadedShop(t, 2)
+		s.must("Tasks/Submit", `{"socket": "sample.add_two", "data": "1", "tags": ["user=ann"]}`)
+		workflow, err := s.Tasks.Run(s.Within(), connect.NewRequest(&messages.RunRequest{Workflow: `{"run": "sample.emit_one"}`, Data: new("1")}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		id, _ := messages.ParseCallID(workflow.Msg.Id)
+		other := 3 - id.Partition()
+		for _, c := range []struct{ method, request, want string }{
+			{"Tables/Select", `{"statement": "select count(*) from call where state = 'queued'"}`, "1"},
+			{"Workflows/Evaluate", fmt.Sprintf(`{"id": %q, "listVariables": true}`, id), "input"},
+			{"Tasks/CancelCalls", `{"tags": ["user=nobody"]}`, "{}"},
+			{"Tasks/CancelCalls", `{"tags": ["user=ann"]}`, "cancelled"},
+		} {
+			s.Lose(other, isKnown)
+			if status, _, text := s.Post(c.method, c.request); status != 503 || !strings.Contains(text, "has no quorum") {
+				t.Errorf("%s %s, with a known outage %t: %d %s", c.method, c.request, isKnown, status, text)
+			}
+			s.must("Tasks/ListCalls", "{}")
+			s.Restore(other)
+			if text := s.must(c.method, c.request); !strings.Contains(text, c.want) {
+				t.Errorf("%s %s after the outage: %s", c.method, c.request, text)
+			}
+		}
+	}
+}
+
+func TestStoredValuesAreReviewedOnlyOnCurrentReplicas(t *testing.T) {
+	s := newShardedShop(t, 3)
+	s.expect("Tasks/Submit", fmt.Sprintf(`{"socket": "shop.echo", "data": "[1]", "id": %q}`, keyAt(3)), 200)
+	review := apps.Review{Values: &messages.ValueHistory{Review: &messages.ValueReview{Before: s.Functions[:1], After: []*messages.Function{{Name: "echo"}}}}}
+	_ = s.View(t.Context(), func(view kv.View, _ uint64) error {
+		review.Processor, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, "shop")
+		return nil
+	})
+	s.Lose(3, true)
+	if err := s.API.ReviewManifest(t.Context(), review); !errors.Is(err, messages.Unavailable) {
+		t.Errorf("without the call's shard, the review returns %v", err)
+	}
+	s.Restore(3)
+	s.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) {
+		if q.Index == 0 { // a replica that is far behind may respond
+			return kv.NewMap(), nil
+		}
+		return view, nil
+	}
+	_ = s.API.ReviewManifest(t.Context(), review) // the model has staged no such review
+	if verdict, _ := s.Proposed[len(s.Proposed)-1].(*messages.ReviewManifest); !strings.Contains(verdict.GetRefusal().String(), "it affects the queued call") {
+		t.Errorf("the verdict is %v", verdict)
 	}
 }

@@ -29,7 +29,7 @@ type loadedShop struct{ *apitest.Server }
 func newLoadedShop(t *testing.T, shards int) loadedShop {
 	t.Helper()
 	conditions.Skip(t, conditions.CannotHaveShards, conditions.Sharded) // it chooses its own
-	s := loadedShop{apitest.Serve(t, func(c *api.Config) { c.SQL = sqlite.Select })}
+	s := loadedShop{apitest.Serve(t, func(c *api.Config) { c.SQL, c.Expressions = sqlite.Select, unusedExpressions{} })}
 	s.Quickstart(0)
 	s.must("Objects/Update", ofProc1("shards", fmt.Sprint(shards)))
 	s.must("Objects/Update", `{"kind": "KIND_SOCKET", "name": "sample.add_two", "fields": ["socket.calls_paused"], "object": {"socket": {"callsPaused": true}}}`)

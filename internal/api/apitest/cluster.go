@@ -147,6 +147,9 @@ func (w *world) ReadIndex(ctx context.Context, id messages.GroupID) (uint64, err
 	if w.isDown(ctx) {
 		return 0, ctx.Err()
 	}
+	if _, isLost := w.lost.Load(id); isLost {
+		return 0, messages.Errorf(messages.Unavailable, "read from", id.Name(), "%s has no quorum", id.Name())
+	}
 	w.Mu.Lock()
 	defer w.Mu.Unlock()
 	return w.Groups[id].index, nil

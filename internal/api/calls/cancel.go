@@ -64,7 +64,7 @@ func (s *Service) taggedToCancel(ctx context.Context, m *messages.CancelCallsReq
 	}
 	for len(ids) < messages.MaxDead {
 		list.Rows = int32(messages.MaxDead - len(ids))
-		page, err := s.ListCalls(ctx, connect.NewRequest(list))
+		page, err := s.ListLatest(ctx, connect.NewRequest(list))
 		if err != nil {
 			return nil, err
 		}

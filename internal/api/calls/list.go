@@ -21,15 +21,24 @@ const callRows = 10
 // which they were received. The page token holds the place that was reached in
 // each partition, so calls that come meanwhile do not shift the pages.
 func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
+	return s.list(ctx, request.Msg, false)
+}
+
+// ListLatest is ListCalls for a reader that acts on the list, or computes a result from it. It fails while a
+// partition has no quorum, because the remaining replica can lack calls or show an earlier state.
+func (s *Service) ListLatest(ctx context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
+	return s.list(ctx, request.Msg, true)
+}
+
+func (s *Service) list(ctx context.Context, m *messages.ListCallsRequest, needsQuorums bool) (*connect.Response[messages.ListCallsResponse], error) {
 	const op, subject = "list", "calls"
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	m := request.Msg
 	rows, skip, err := pageOf(op, m)
 	if err != nil {
 		return nil, err
 	}
-	pages, err := s.startMerge(ctx, bounded, m)
+	pages, err := s.startMerge(ctx, bounded, m, needsQuorums)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +71,7 @@ func (s *Service) ListCalls(ctx context.Context, request *connect.Request[messag
 }
 
 // startMerge returns the merge for a request, at its page token. bounded limits the time.
-func (s *Service) startMerge(ctx, bounded context.Context, m *messages.ListCallsRequest) (*merge, error) {
+func (s *Service) startMerge(ctx, bounded context.Context, m *messages.ListCallsRequest, needsQuorums bool) (*merge, error) {
 	const op, subject = "list", "calls"
 	query, err := s.callQuery(bounded, op, m)
 	if err != nil {
@@ -84,11 +93,15 @@ func (s *Service) startMerge(ctx, bounded context.Context, m *messages.ListCalls
 			return nil, rpc.Annotate(ctx, err, op, subject)
 		}
 	}
-	after := m.After
-	if m.PageToken == "" {
-		after = append(s.listPositions(bounded, groups), after...)
+	var latest []*messages.Position
+	if needsQuorums {
+		if latest, err = s.latestPositions(bounded, groups); err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+	} else if m.PageToken == "" {
+		latest = s.listPositions(bounded, groups)
 	}
-	return newMerge(s.cluster, query, groups, begin, after), nil
+	return newMerge(s.cluster, query, groups, begin, append(latest, m.After...)), nil
 }
 
 // InRun says whether a run has calls among those that a sight shows; nil: all.

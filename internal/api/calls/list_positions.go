@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -34,4 +36,18 @@ func (s *Service) listPositions(ctx context.Context, groups []messages.GroupID) 
 	}
 	requests.Wait()
 	return positions
+}
+
+// latestPositions is like listPositions, but fails if a group has no quorum.
+func (s *Service) latestPositions(ctx context.Context, groups []messages.GroupID) ([]*messages.Position, error) {
+	positions := make([]*messages.Position, len(groups))
+	requests, ctx := errgroup.WithContext(ctx)
+	for i, group := range groups {
+		positions[i] = &messages.Position{Group: uint32(group)}
+		requests.Go(func() (err error) {
+			positions[i].Index, err = s.cluster.ReadIndex(ctx, group)
+			return err
+		})
+	}
+	return positions, requests.Wait()
 }

@@ -13,13 +13,9 @@ func (s *Service) RunningWorkflows(ctx context.Context, owner string, since int6
 	if err != nil {
 		return nil, err
 	}
-	var latest []*messages.Position
-	for _, group := range groups {
-		index, err := s.cluster.ReadIndex(ctx, group)
-		if err != nil {
-			return nil, err
-		}
-		latest = append(latest, &messages.Position{Group: uint32(group), Index: index})
+	latest, err := s.latestPositions(ctx, groups)
+	if err != nil {
+		return nil, err
 	}
 	query := &messages.ListCallsRequest{Socket: messages.WorkflowSocket, Unfinished: true, Ascend: true, Sight: &messages.Sight{Owner: owner, Since: since}}
 	for pages := newMerge(s.cluster, query, groups, nil, latest); ; {

@@ -22,7 +22,7 @@ func (s *Service) Scan(m *messages.ListCallsRequest) func(context.Context) (page
 		bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 		defer cancel()
 		if pages == nil {
-			if pages, err = s.startMerge(ctx, bounded, m); err != nil {
+			if pages, err = s.startMerge(ctx, bounded, m, true); err != nil {
 				return nil, false, err
 			}
 			pages.chunk = s.scanChunk(bounded, m)

@@ -126,7 +126,7 @@ func (o *Service) searchShard(ctx context.Context, processor, socket *messages.O
 			if !risk.Covers(lineage.Written(call)) || keepsItsCode(processor.GetProcessor(), call) {
 				continue
 			}
-			read, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(partition), Query: &messages.QueryRequest_Call{Call: &messages.CallQuery{Id: call.Id, Arguments: true}}})
+			read, err := o.cluster.Query(ctx, &messages.QueryRequest{Group: uint32(partition), Index: listed.Index, Query: &messages.QueryRequest_Call{Call: &messages.CallQuery{Id: call.Id, Arguments: true}}})
 			if err != nil && !errors.Is(err, messages.NotFound) {
 				return nil, err
 			}

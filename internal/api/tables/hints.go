@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/messages"
@@ -64,7 +63,7 @@ func (r *reading) periodHint(ctx context.Context, request *messages.ListCallsReq
 		if shorter.Since = time.Now().Add(-p.length).UnixMicro(); shorter.Since <= request.Since {
 			continue
 		}
-		found, err := r.Calls.ListCalls(ctx, connect.NewRequest(shorter))
+		found, err := r.callPage(ctx, shorter)
 		if err != nil || found.Msg.Total == 0 { // an empty period is no help
 			break
 		}

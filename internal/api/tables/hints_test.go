@@ -41,12 +41,10 @@ type steadyCalls struct {
 	rate int64
 }
 
-func (s steadyCalls) ListCalls(_ context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
+func (s steadyCalls) ListLatest(_ context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
 	period := min(time.Since(time.UnixMicro(request.Msg.Since)), 7*24*time.Hour)
 	return connect.NewResponse(&messages.ListCallsResponse{Total: s.rate * int64(period.Seconds())}), nil
 }
-
-func noPartitions(context.Context) ([]messages.GroupID, error) { return nil, nil }
 
 func TestSuggestedPeriodCanBeRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -56,7 +54,7 @@ func TestSuggestedPeriodCanBeRead(t *testing.T) {
 		}
 		for rate, want := range map[int64]string{2: "1 hour", 28: "10 minutes", 1000: "1 minute", 5000: "10 seconds"} {
 			read := func(period time.Duration) error {
-				r := newReading(Sources{Calls: steadyCalls{rate: rate}, Partitions: noPartitions})
+				r := newReading(Sources{Calls: steadyCalls{rate: rate}})
 				_, err := r.listCalls(t.Context(), &messages.ListCallsRequest{Since: time.Now().Add(-period).UnixMicro()}, 0)()
 				return err
 			}
@@ -76,7 +74,7 @@ type countedCalls struct {
 	totals []int64
 }
 
-func (c *countedCalls) ListCalls(_ context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
+func (c *countedCalls) ListLatest(_ context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
 	total := c.totals[0]
 	if c.totals = c.totals[1:]; total < 0 || request.Msg.Rows != 1 {
 		return nil, errors.New("an outage, or a request for more than a count")

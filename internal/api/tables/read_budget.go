@@ -16,7 +16,7 @@ import (
 // The API methods that tables read from.
 type (
 	Calls interface {
-		ListCalls(context.Context, *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error)
+		ListLatest(context.Context, *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error)
 		Scan(*messages.ListCallsRequest) func(context.Context) (page []*messages.Call, more bool, err error)
 		Listed(context.Context, *messages.Call, *callinfo.Buffer) *messages.CallInfo
 		GetCall(context.Context, *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error)
@@ -74,10 +74,7 @@ func (r *reading) tables() []*Table {
 }
 
 func (r *reading) callPage(ctx context.Context, m *messages.ListCallsRequest) (*connect.Response[messages.ListCallsResponse], error) {
-	if err := r.checkQuorums(ctx); err != nil {
-		return nil, err
-	}
-	return r.Calls.ListCalls(ctx, connect.NewRequest(m))
+	return r.Calls.ListLatest(ctx, connect.NewRequest(m))
 }
 
 // scanCalls reads a list without a total. It reads the next page while the engine processes one. Each row is
@@ -123,8 +120,8 @@ func (r *reading) letterPage(ctx context.Context, m *messages.ListDeadRequest) (
 	return r.Letters.ListDead(ctx, connect.NewRequest(m))
 }
 
-// checkQuorums returns an error while a partition is lost. A list would read its remaining replica, which may lack
-// rows, and a total would not show that.
+// checkQuorums returns an error while a partition is lost. A list of dead letters, or a scan that has started, would
+// read its remaining replica. That may lack rows, and a total would not show that.
 func (r *reading) checkQuorums(ctx context.Context) error {
 	partitions, err := r.Partitions(ctx)
 	if i := slices.IndexFunc(partitions, r.IsLost); i >= 0 {

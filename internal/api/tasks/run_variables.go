@@ -87,7 +87,7 @@ func (w *Workflows) readRunValues(ctx context.Context, call *messages.CallInfo, 
 	list := &messages.ListCallsRequest{Tracking: call.Tracking, Since: call.Received - maxClockSkew.Microseconds(), Ascend: true, Rows: messages.MaxPageRows, NoTotal: true}
 	var calls []*messages.CallInfo
 	for more := true; more && len(calls) < maxPreviewCalls; more = list.PageToken != "" {
-		page, err := w.Calls.ListCalls(ctx, connect.NewRequest(list))
+		page, err := w.Calls.ListLatest(ctx, connect.NewRequest(list))
 		if err != nil {
 			return err
 		}

@@ -187,6 +187,7 @@ func TakesFilters(c *cli.CLI, cmd *cobra.Command, many func(cmd *cobra.Command, 
 			return err
 		}
 		request.outage = &outage{net: net}
+		request.outage.noteList(cmd.Context()) // also if the command only counts the matches, and finds none
 		err = many(cmd, net, request)
 		return request.outage.report(cmd.CommandPath(), err)
 	}

@@ -59,7 +59,6 @@ func (o *outage) skips(ctx context.Context, text string) bool {
 
 // filter returns a function that passes only the reachable calls to see.
 func (o *outage) filter(ctx context.Context, see func([]*messages.CallInfo) error) func([]*messages.CallInfo) error {
-	o.noteList(ctx)
 	return func(page []*messages.CallInfo) error {
 		return see(slices.DeleteFunc(page, func(call *messages.CallInfo) bool { return o.skips(ctx, call.Id) }))
 	}
