@@ -141,24 +141,38 @@ class Channel(virtual.Channel):
             if settings.get("processor") in processors and found["name"] == prefix + _messages.socket_name(prefix, queue, settings.get("function", "")):
                 yield found["name"]
 
-    def _any_task(self) -> tuple[str, str]:
-        """Returns a queue, and a Celery task that is deployed for it."""
+    def _revoke(self, ids: list[str], terminate: bool) -> None:
+        unseen = [task_id for task_id in ids if not _cancellation.is_published(task_id)]
+        carrier = self._carrier() if unseen else None
+        for task_id in ids:
+            if carrier and task_id in unseen:
+                _cancellation.revoke_unpublished(self._prefix, task_id, *carrier)
+            _cancellation.revoke(self._prefix, task_id, terminate)
+        if unseen and not carrier:
+            raise Refused(
+                f"cannot revoke task {unseen[0]}, because it is not published, or is hidden from this user; "
+                "the Celery application must be deployed, and the user needs READ_PROCESSOR on it and READ_SOCKET on its sockets"
+            )
+
+    def _carrier(self) -> tuple[str, str] | None:
+        """Returns a queue and a task of it, which can record the revocation of an unpublished task.
+
+        Returns None if some calls are hidden from the user, because a task may then only seem unpublished.
+        """
         processors = {found[field] for found in self._processors() for field in ("id", "name")}
+        tasks = {}
         for found in _objects("KIND_SOCKET"):
             settings, name = found["socket"], found["name"].removeprefix(self._prefix)
             queue, task = name.removesuffix("." + settings.get("function", "")), settings.get("function", "")
             if settings.get("processor") in processors and queue != name:
-                return queue, task
-        raise Refused("cannot revoke a task that has not been published, because no Celery application is deployed or visible to this user")
+                tasks[found["name"]] = queue, task
+        return next(iter(tasks.values()), None) if _may_read("") or all(map(_may_read, tasks)) else None
 
     def _control(self, command: dict[str, Any]) -> None:
         method, arguments = command["method"], command["arguments"]
         if method == "revoke":
             ids = arguments["task_id"]
-            for task_id in ids if isinstance(ids, (list, tuple, set)) else [ids]:
-                if not _cancellation.is_published(task_id):
-                    _cancellation.revoke_unpublished(self._prefix, task_id, *self._any_task())
-                _cancellation.revoke(self._prefix, task_id, bool(arguments.get("terminate")))
+            self._revoke(list(ids) if isinstance(ids, (list, tuple, set)) else [ids], bool(arguments.get("terminate")))
             answer = {"ok": f"tasks {ids} flagged as revoked"}
         elif method == "ping":
             answer = {"ok": "pong"}
@@ -195,6 +209,11 @@ def _objects(kind: str) -> Iterator[dict[str, Any]]:
         if not page.get("nextPageToken"):
             return
         request["pageToken"] = page["nextPageToken"]
+
+
+def _may_read(socket_name: str) -> bool:
+    """Reports whether the user can see all calls of a socket, or of every socket if the name is empty."""
+    return bool(_client.current().ask("Access/Can", {"right": "READ_SOCKET", "on": socket_name}).get("allowed"))
 
 
 def _is_live(processor: dict[str, Any]) -> bool:

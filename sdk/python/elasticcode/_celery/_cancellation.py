@@ -13,7 +13,7 @@ from typing import Any
 from .. import _tagging
 from .._durable._call_tags import CallTags
 from .._transport import _client
-from ..errors import Refused
+from ..errors import Refused, Unreachable
 from . import _messages
 
 _PRIORITY = 10  # above all of Celery's priorities, so that a backlog does not delay the outcome
@@ -71,6 +71,10 @@ def purge(socket: str) -> int:
                 raise _client.item_error(network, call["error"])
             count += call.get("state") == "cancelled"
         if not page.get("nextPageToken"):
+            if lost := [position["group"] for position in page.get("asOf", ()) if not int(position.get("index", 0))]:
+                raise Unreachable(
+                    f"some tasks may not be purged, because partition {lost[0]} has no quorum; restart the nodes that `flowcli network` shows as down, and purge again"
+                )
             return count
         request["pageToken"] = page["nextPageToken"]
 

@@ -31,7 +31,7 @@ from kombu.common import Broadcast  # noqa: E402
 from elasticcode import NotFound, Refused, Socket, Unreachable, _celery_app, run_tags, testing  # noqa: E402
 from elasticcode._background import _mux, _outbox  # noqa: E402
 from elasticcode._calls import _dispatch  # noqa: E402
-from elasticcode._celery import _beat, _broker, _groups, _pending, _prefetch, _store  # noqa: E402
+from elasticcode._celery import _beat, _broker, _cancellation, _groups, _pending, _prefetch, _store  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
 from elasticcode.celery import Backend, NotSupported  # noqa: E402
 
@@ -571,6 +571,16 @@ class Control(unittest.TestCase):
             self.assertEqual(channel.queue_purge("mail"), len(purged))
             self.assertEqual(channel.queue_declare("mail").message_count, 0)
         self.assertEqual([calls_of(result.id)[0]["state"] for result in (kept, purged[0])], ["queued", "cancelled"])
+
+    def test_purge_fails_if_its_list_may_be_incomplete(self):
+        with mock.patch.object(_client, "current") as network:
+            network().ask.return_value = {"asOf": [{"group": 1, "index": "7"}, {"group": 2}]}
+            self.assertRaisesRegex(Unreachable, "partition 2 has no quorum", _cancellation.purge, "mail.shop.add")
+
+    def test_a_task_can_revoke_an_unpublished_one(self):
+        later = str(uuid.uuid4())
+        shop.revokes.delay(later).get(TIMEOUT)
+        self.assertTrue(_cancellation.is_revoked(later))
 
     def test_ping(self):
         here = "celery@" + gethostname()

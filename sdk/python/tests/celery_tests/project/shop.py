@@ -63,6 +63,11 @@ def add(a, b):
 
 
 @app.task
+def revokes(task_id):
+    app.control.revoke(task_id)
+
+
+@app.task
 def tenant(*_):
     return elasticcode.this_call().tags.get("tenant")
 
