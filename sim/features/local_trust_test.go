@@ -125,18 +125,28 @@ func main() {
 }`
 )
 
+// buildWithSDK compiles a Go program with the SDK in the folder go of a directory, and returns its path.
+func buildWithSDK(t *testing.T, sdk, source string) string {
+	dir := t.TempDir()
+	module := "module asks\n\ngo 1.24\n\nrequire github.com/elasticcode/flow/sdk/go v0.0.0\n\nreplace github.com/elasticcode/flow/sdk/go => " + sdk + "/go\n"
+	for name, text := range map[string]string{"go.mod": module, "main.go": source} {
+		chaos.Succeeds(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
+	}
+	cmd := exec.CommandContext(t.Context(), "go", "build")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOPROXY=off")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return filepath.Join(dir, "asks")
+}
+
 // wantOtherSDKsAccepted checks that the npm package and the Go SDK beside a directory of programs find the local secret.
 func wantOtherSDKsAccepted(t *testing.T, bin, address string) {
 	sdk, err := filepath.Abs(filepath.Join(bin, "../sdk"))
 	chaos.Succeeds(t, err)
-	dir := t.TempDir()
-	module := "module asks\n\ngo 1.24\n\nrequire github.com/elasticcode/flow/sdk/go v0.0.0\n\nreplace github.com/elasticcode/flow/sdk/go => " + sdk + "/go\n"
-	for name, text := range map[string]string{"go.mod": module, "main.go": askingGoProgram} {
-		chaos.Succeeds(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-	}
-	for _, words := range [][]string{{"node", "-e", askingNodeProgram, sdk + "/typescript/elasticcode"}, {"go", "run", "."}} {
+	for _, words := range [][]string{{"node", "-e", askingNodeProgram, sdk + "/typescript/elasticcode"}, {buildWithSDK(t, sdk, askingGoProgram)}} {
 		cmd := exec.CommandContext(t.Context(), words[0], words[1:]...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "FLOW_API="+address, "GOPROXY=off")
+		cmd.Env = append(os.Environ(), "FLOW_API="+address)
 		if out, err := cmd.CombinedOutput(); err != nil || string(out) != "true\n" {
 			t.Errorf("%s: %v\n%s", words[0], err, out)
 		}

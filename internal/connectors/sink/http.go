@@ -71,6 +71,8 @@ func (t *httpTarget) post(ctx context.Context, c *messages.Call) (permanent bool
 	err = fmt.Errorf("the server responded with status %d (%s)", status, http.StatusText(status))
 	if status/100 == 3 {
 		err = fmt.Errorf("%w; a sink does not follow redirects, so use the final URL", err)
+	} else if status == http.StatusUnauthorized {
+		err = fmt.Errorf("%w; a sink sends no bearer token, so to call a function of this cluster, use the address socket:NAME", err)
 	}
 	return status == http.StatusBadRequest || status == http.StatusRequestEntityTooLarge || status == http.StatusUnprocessableEntity, err
 }
