@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	topicRounds   = 3
+	topicRounds   = 5
 	topicInFlight = 64
 	topicActors   = 1000
 	maxQueues     = 64 // that are created to find one in a certain partition
@@ -71,6 +71,12 @@ func (b topicBench) drained(ctx context.Context, send func(context.Context) erro
 		return 0, fmt.Errorf("a send failed: %s", f.Error)
 	}
 	err = b.Drain(ctx)
+	const interval = 100 * time.Millisecond
+	for busy := true; busy && err == nil; { // a compaction would otherwise count toward the next load
+		start := b.CPUTime()
+		err = harness.Pause(ctx, interval)
+		busy = b.CPUTime()-start > interval/4
+	}
 	return float64((b.CPUTime() - before).Microseconds()) / float64(sent.Load()), err
 }
 
