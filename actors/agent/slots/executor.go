@@ -144,6 +144,9 @@ func (e *executor) afterMessage(c actor.Context) {
 	if e.reading.active && e.worker.state != workerDetached {
 		e.reading.expire(c)
 	}
+	if e.queue.forgetOverrun() && e.worker.state != workerDetached {
+		e.source.adjustWindow(c)
+	}
 	e.leaveCPU(c)
 	e.worker.askForLoaded(c)
 }

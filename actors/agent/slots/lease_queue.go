@@ -104,6 +104,16 @@ func (q *leaseQueue) pop() *lease {
 	return l
 }
 
+// forgetOverrun reports whether the slow call has left the queue without running, as it can after a recall. It
+// would otherwise keep the window closed.
+func (q *leaseQueue) forgetOverrun() bool {
+	if q.overrun == nil || q.holds(q.overrun) {
+		return false
+	}
+	q.overrun = nil
+	return true
+}
+
 // runs reports whether a call is at fault if the worker dies.
 func (q *leaseQueue) runs() bool {
 	return q.fed > 0 && !q.leases[0].aborted

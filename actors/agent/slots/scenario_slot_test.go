@@ -141,6 +141,7 @@ func (s *slotScene) checkInvariants() {
 			"a lent CPU has a running call":        !e.cpu.state.isLent() || e.queue.fed > 0,
 			"a lane's loan is counted":             s.lane == nil || s.group.lent.Load() == int64(e.cpus.Lent("wide/p")),
 			"an idle slot holds no CPU":            e.queue.len() > 0 || !e.cpu.state.isHeld() || e.cpu.state.isExpecting() || e.worker.state.isLeaving(),
+			"a slow call is in the queue":          e.queue.overrun == nil || e.queue.holds(e.queue.overrun),
 			"only a live worker has calls":         e.queue.fed == 0 || e.worker.state.isUp(),
 			"only a live worker has a generation":  (e.worker.generation != 0) == e.worker.state.isUp(),
 			"the owner matches the state":          (e.worker.owner != nil) == e.worker.state.hasOwner(),
