@@ -64,9 +64,13 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 		affinity = localSlot(ctx.Tx, p, args, alone)
 	}
 	cached := rec // the call whose coroutine a worker may have
+	stays := resumes || rec.After != ""
 	if rec.Kind.IsStep() {
-		if parent, _, ok := PeekParent(ctx, rec); ok && rec.Attempt == 0 {
-			cached, affinity = parent, stepSlot(ctx.Tx, p, parent, alone)
+		if parent, h, ok := PeekParent(ctx, rec); ok && rec.Attempt == 0 {
+			cached, affinity = parent, parent.Affinity
+			if stays = staysWithParent(ctx, h); !stays {
+				affinity = stepSlot(ctx.Tx, p, parent, alone)
+			}
 		}
 	}
 	var l *slot.Slot
@@ -81,7 +85,7 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 		l = homeOf(ctx, p, rec, state, alone)
 	}
 	if l == nil {
-		l = chooseSlot(ctx, p, affinity, resumes || rec.After != "", alone)
+		l = chooseSlot(ctx, p, affinity, stays, alone)
 	}
 	p.Credits.Restrict(nil)
 	warm := cached.Affinity == uint32(l.Index)+1 && cached.Node == l.Node

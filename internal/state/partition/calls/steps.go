@@ -59,6 +59,15 @@ func StartStep(ctx *apply.Context, k *socket.Socket, rec *call.Record) bool {
 	return true
 }
 
+// rebalanceTurns is how often a function that runs one step after another can move to a slot with less work.
+const rebalanceTurns = 16
+
+// staysWithParent reports whether a new step waits for its parent's slot as a turn does, because another slot would
+// have to replay the parent. Concurrent steps spread out instead.
+func staysWithParent(ctx *apply.Context, parent *journal.Head) bool {
+	return ctx.Partition.Level >= messages.Level080 && parent.Open == 1 && parent.Turns%rebalanceTurns != 0
+}
+
 // stepSlot returns the index plus 1 of the preferred slot for a step. That is the slot of the parent's last
 // turn. If that slot is busy, it is an idle slot of the same node, which may share the parent's process.
 func stepSlot(view kv.View, p *processor.Processor, parent *call.Record, alone bool) (affinity uint32) {
