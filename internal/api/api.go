@@ -291,7 +291,16 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	paths.service(messagesconnect.NewOperationsHandler(operationsHandler{operations.New(cluster, replica, config.Backup), calls.Blobs, exports.New(cluster, reader, calls.Blobs, config.Snapshots)}, options...))
 	paths.service(serveAccess(guard, options))
 	paths.service(messagesconnect.NewWorkflowsHandler(tasks.Workflows(), polled...))
-	functions := endpoints.New(reader, guard, calls.Blobs, paths.mux)
+	memory := admission.NewBudget()
+	submit := levelgate.Checked(levels, messagesconnect.TasksSubmitProcedure, tasks.Submit)
+	inProcess := &direct{guard: guard, errors: errors, overload: admission.RefuseOverload(running), memory: memory, logger: config.Logger,
+		methods: map[string]connect.UnaryFunc{
+			messagesconnect.TasksRunProcedure:    unary(levelgate.Checked(levels, messagesconnect.TasksRunProcedure, tasks.Run)),
+			messagesconnect.TasksSubmitProcedure: unary(submit),
+			messagesconnect.TasksResultProcedure: unary(levelgate.Checked(levels, messagesconnect.TasksResultProcedure, calls.Result)),
+			messagesconnect.ActorsReadProcedure:  unary(levelgate.Checked(levels, messagesconnect.ActorsReadProcedure, tasks.Read)),
+		}}
+	functions := endpoints.New(reader, guard, calls.Blobs, paths.mux, inProcess.serve)
 	paths.endpoints = functions.Serve
 	paths.mux.HandleFunc("GET "+endpoints.WatchPath+"{class}/{id...}", functions.Watch)
 	hooks := webhooks.New(reader, guard, tasks, calls, config.Access.Secret, config.Logger)
@@ -299,7 +308,6 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 	addHealth(paths, config, levels)
 	paths.mux.Handle("GET "+demandPath+"{scheduler}", serveDemand(guard, stored, errors))
 	addUI(paths, config.UI)
-	memory := admission.NewBudget()
 	if config.Metrics != nil {
 		addMetrics(config.Metrics, running, waiting, memory)
 		paths.get("/metrics", serveMetrics(config, stored))
@@ -315,7 +323,6 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 		Other:         allowOrigins(config.Pages, config.hosts(), paths, guardBrowsers(config, known), known),
 		Taken:         functions.Takes,
 	})
-	submit := levelgate.Checked(levels, messagesconnect.TasksSubmitProcedure, tasks.Submit)
 	endUsers := scoped.New(guard, scoped.Backend{Submit: submit, Result: calls.Result, GetCall: calls.GetCall, Items: durable.Items, Watch: repeating(actors.Watch),
 		TryRead: tasks.TryRead, TypedRequest: functions.TypedRequest, Hub: hub, Metrics: stored.Query, MaxWebSockets: config.WebSockets,
 		CheckLive: func(ctx context.Context) error {
@@ -326,13 +333,6 @@ func New(config Config, cluster Cluster, replica Model, source Source, network N
 			return err
 		}}, config.Logger)
 	routed = scoped.Route(levels.FromMinLevel(admission.LimitMemory(memory, endUsers)), routed, functions.Covers)
-	inProcess := &direct{guard: guard, errors: errors, overload: admission.RefuseOverload(running), memory: memory, logger: config.Logger,
-		methods: map[string]connect.UnaryFunc{
-			messagesconnect.TasksRunProcedure:    unary(levelgate.Checked(levels, messagesconnect.TasksRunProcedure, tasks.Run)),
-			messagesconnect.TasksSubmitProcedure: unary(submit),
-			messagesconnect.TasksResultProcedure: unary(levelgate.Checked(levels, messagesconnect.TasksResultProcedure, calls.Result)),
-			messagesconnect.ActorsReadProcedure:  unary(levelgate.Checked(levels, messagesconnect.ActorsReadProcedure, tasks.Read)),
-		}}
 	return &API{objects: model, direct: inProcess, hub: hub, endUsers: endUsers,
 		Handler:     mount(config.Mounted, onLargeStack(drained(reportProtocol(routed)))),
 		guard:       guard,

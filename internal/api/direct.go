@@ -15,7 +15,7 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// direct serves the most frequent methods to the node's own process, without HTTP or encoding.
+// direct serves the most frequent methods to endpoints and to the node's own process, without HTTP or encoding.
 type direct struct {
 	methods  map[string]connect.UnaryFunc // by procedure
 	guard    *guard.Guard
@@ -85,26 +85,30 @@ func (a *API) Direct(ctx context.Context, procedure, token string, request conne
 	}
 	defer end()
 	request.Header().Set(rpc.UserHeader, user)
-	result, err := d.serve(served, procedure, request)
+	held := admission.NewReservation(admission.NewLocalClient(d.memory))
+	defer held.Release()
+	result, err := d.serve(admission.WithReservation(served, held), procedure, request)
 	if err != nil {
-		return nil, detailOf(d.errors.Wire(served, procedure, err))
+		return nil, detailOf(err)
 	}
 	return result.Any(), nil
 }
 
+// serve serves a request whose context has its sender and its reservation of memory.
 func (d *direct) serve(ctx context.Context, procedure string, request connect.AnyRequest) (_ connect.AnyResponse, err error) {
 	spec := connect.Spec{Procedure: procedure}
 	defer func() {
 		if p := recover(); p != nil {
 			err = rpc.Recovered(d.logger)(ctx, spec, nil, p)
 		}
+		if err != nil {
+			err = d.errors.Wire(ctx, procedure, err)
+		}
 	}()
 	if _, err := d.overload(ctx, spec, connect.Peer{}, request.Header()); err != nil {
 		return nil, err
 	}
-	held := admission.NewReservation(admission.NewLocalClient(d.memory))
-	defer held.Release()
-	return d.guard.ServeUnary(admission.WithReservation(ctx, held), procedure, request, d.methods[procedure])
+	return d.guard.ServeUnary(ctx, procedure, request, d.methods[procedure])
 }
 
 // detailOf returns what a client would read from an error's response.

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 
+	"connectrpc.com/connect"
+
 	"github.com/elasticcode/flow/internal/api/backend"
 	"github.com/elasticcode/flow/internal/api/blobs"
 	"github.com/elasticcode/flow/internal/api/guard"
@@ -23,19 +25,24 @@ import (
 
 // Service finds endpoints in the model.
 type Service struct {
-	reads *backend.Reader
-	guard *guard.Guard
-	blobs *blobs.Service
-	api   http.Handler // serves the API methods
+	reads  *backend.Reader
+	guard  *guard.Guard
+	blobs  *blobs.Service
+	api    http.Handler // serves the API methods
+	direct Direct
 
 	mu      sync.Mutex
 	changed <-chan struct{} // closed when the cache is stale
 	known   map[string]*endpoint
 }
 
-// New creates a Service that forwards requests to the API handler.
-func New(reads *backend.Reader, guard *guard.Guard, blobs *blobs.Service, api http.Handler) *Service {
-	return &Service{reads: reads, guard: guard, blobs: blobs, api: api}
+// Direct serves Tasks/Run or Actors/Read without encoding the messages. Its permissions, limits and errors are
+// those of the API handler.
+type Direct func(ctx context.Context, procedure string, request connect.AnyRequest) (connect.AnyResponse, error)
+
+// New creates a Service that forwards requests to the API.
+func New(reads *backend.Reader, guard *guard.Guard, blobs *blobs.Service, api http.Handler, direct Direct) *Service {
+	return &Service{reads: reads, guard: guard, blobs: blobs, api: api, direct: direct}
 }
 
 // endpoint is a processor at a path.

@@ -2,12 +2,14 @@ package endpoints
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
@@ -34,17 +36,21 @@ func (emptyModel) Changed() <-chan struct{} { return nil }
 
 // responding returns a service whose API responds to all requests with one body.
 func responding(body string) *Service {
-	return New(backend.NewReader(nil, emptyModel{}), new(guard.Guard), nil, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, body) }))
+	return New(backend.NewReader(nil, emptyModel{}), new(guard.Guard), nil, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, body) }), nil)
 }
 
 func TestResponsesForUnusualRequestsAndResults(t *testing.T) {
 	const blob = `{"$flow.blob": "data:text/plain;base64,aGk=", "size": 2}`
-	garbled, unreadable := responding("\xff"), New(backend.NewReader(nil, emptyModel{err: messages.Unavailable}), nil, nil, nil)
+	garbled, unreadable := responding("\xff"), New(backend.NewReader(nil, emptyModel{err: messages.Unavailable}), nil, nil, nil, nil)
 	type send = func(http.ResponseWriter, *http.Request)
-	askCall := func(socket string) send {
-		return func(w http.ResponseWriter, r *http.Request) {
-			garbled.askCall(w, r, "Tasks/Run", &messages.RunRequest{Socket: socket})
-		}
+	garbled.direct = func(context.Context, string, connect.AnyRequest) (connect.AnyResponse, error) {
+		err := connect.NewError(connect.CodeResourceExhausted, errors.New("full"))
+		err.Meta().Set("Retry-After", "1")
+		return nil, err
+	}
+	run := func(w http.ResponseWriter, r *http.Request) {
+		garbled.run(w, r, nil, function{})
+		io.WriteString(w, w.Header().Get("Retry-After"))
 	}
 	serve := func(w http.ResponseWriter, r *http.Request) {
 		if !unreadable.Serve(w, r) {
@@ -58,8 +64,8 @@ func TestResponsesForUnusualRequestsAndResults(t *testing.T) {
 		status       int
 		body         string // its start
 	}{
-		"invalid UTF-8":    {send: askCall("\xff"), status: 400, body: `{"code":"invalid_argument"`},
-		"garbled protobuf": {send: askCall("s"), status: 500, body: `{"code":"internal"`},
+		"invalid UTF-8": {send: run, header: "Idempotency-Key: \xff", status: 400, body: `{"code":"invalid_argument"`},
+		"refused call":  {send: run, status: 429, body: `{"code":"resource_exhausted","message":"full"}` + "\n1"},
 		"garbled JSON": {send: func(w http.ResponseWriter, r *http.Request) {
 			garbled.answer(w, r, garbled.ask(r, "Tasks/Result", new(messages.ResultRequest)))
 		}, status: 500, body: `{"code":"internal"`},

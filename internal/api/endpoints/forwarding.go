@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/http"
 
+	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
@@ -54,26 +56,23 @@ func (s *Service) ask(r *http.Request, method string, m proto.Message) *recorded
 	return answer
 }
 
-// askCall is ask for a method that returns a call. It uses protobuf, which takes a fraction of the time
-// of JSON. If the request fails, it writes the error to w and returns nil.
-func (s *Service) askCall(w http.ResponseWriter, r *http.Request, method string, m proto.Message) *messages.CallInfo {
-	body, err := proto.Marshal(m)
+// askCall is like ask for a method that runs a call, and encodes nothing. If the request fails, it writes the
+// error to w and returns nil.
+func (s *Service) askCall(w http.ResponseWriter, r *http.Request, procedure string, m *messages.RunRequest) *messages.CallInfo {
+	request := connect.NewRequest(m)
+	maps.Copy(request.Header(), r.Header)
+	response, err := s.direct(r.Context(), procedure, request)
 	if err != nil {
-		refuse(w, http.StatusBadRequest, "invalid_argument", err.Error())
+		answer := &recorded{header: http.Header{}}
+		_ = errorWriter.Write(answer, within(r, "", "application/json", nil), err) // it writes to memory
+		answer.pass(w)
 		return nil
 	}
-	answer := &recorded{header: http.Header{}, status: http.StatusOK}
-	if s.api.ServeHTTP(answer, within(r, method, "application/proto", body)); answer.status != http.StatusOK {
-		answer.pass(w) // Connect's errors are always JSON
-		return nil
-	}
-	call := new(messages.CallInfo)
-	if err := messages.Decode(answer.body, call); err != nil {
-		refuse(w, http.StatusInternalServerError, "internal", err.Error())
-		return nil
-	}
-	return call
+	return response.Any().(*messages.CallInfo)
 }
+
+// errorWriter writes an error as the API's handlers do.
+var errorWriter = connect.NewErrorWriter()
 
 // within builds an API request on behalf of the sender of r.
 func within(r *http.Request, method, form string, body []byte) *http.Request {

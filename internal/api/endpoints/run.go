@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"unicode/utf8"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/encoding/protojson"
@@ -46,14 +47,17 @@ func (s *Service) run(w http.ResponseWriter, r *http.Request, e *endpoint, f fun
 		return
 	}
 	m := f.runRequest(arguments)
-	m.Id, m.RunTags = r.Header.Get("Idempotency-Key"), tags
+	if m.Id, m.RunTags = r.Header.Get("Idempotency-Key"), tags; !utf8.ValidString(m.Id) {
+		refuse(w, http.StatusBadRequest, "invalid_argument", "the header Idempotency-Key is not valid UTF-8")
+		return
+	}
 	if PrefersRead(r) {
 		s.runRead(w, r, m)
 		return
 	}
 	later := prefersAsync(r)
 	if !later && !wantsEvents(r) {
-		if call := s.askCall(w, r, "Tasks/Run", m); call != nil {
+		if call := s.askCall(w, r, messagesconnect.TasksRunProcedure, m); call != nil {
 			s.writeOutcome(w, r, call)
 		}
 		return
@@ -88,10 +92,10 @@ func writeAccepted(w http.ResponseWriter, location, id, state string) {
 func (f function) runRequest(arguments *messages.Arguments) *messages.RunRequest {
 	m := &messages.RunRequest{Socket: f.socket, Named: map[string]string{}}
 	for _, value := range arguments.Positional {
-		m.Positional = append(m.Positional, string(value))
+		m.Positional = append(m.Positional, messages.SharedText(value))
 	}
 	for _, named := range arguments.Named {
-		m.Named[named.Name], m.Order = string(named.Value), append(m.Order, named.Name)
+		m.Named[named.Name], m.Order = messages.SharedText(named.Value), append(m.Order, named.Name)
 	}
 	return m
 }

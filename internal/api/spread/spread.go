@@ -84,7 +84,7 @@ func Named(texts map[string]string, order []string) ([]*messages.NamedValue, err
 	}
 	named := make([]*messages.NamedValue, 0, len(texts))
 	for name, text := range texts {
-		value, err := Value([]byte(text))
+		value, err := Value(messages.SharedBytes(text))
 		if err != nil {
 			return nil, fmt.Errorf("argument %s: %w", name, err)
 		}
@@ -108,7 +108,7 @@ func Positional(texts []string) ([][]byte, error) {
 	}
 	positional := make([][]byte, len(texts))
 	for i, text := range texts {
-		value, err := Value([]byte(text))
+		value, err := Value(messages.SharedBytes(text))
 		if err != nil {
 			return nil, fmt.Errorf("argument %d: %w", i+1, err)
 		}
