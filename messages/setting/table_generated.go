@@ -68,7 +68,7 @@ var Processor = []Setting{
 	{Name: "isolated", Field: "processor.apart", Form: messages.SettingOptions_BOOLEAN, Aliases: []string{"apart"}, Default: "false", Topic: "Environment", NoKey: true,
 		Help: "build and run the code as a separate OS user that cannot read the node's files (default true for code from non-admins)"},
 	{Name: "concurrency", Field: "processor.concurrency", Form: messages.SettingOptions_CONCURRENCY, Aliases: []string{"workers", "cpus"}, Default: "1", Topic: "Capacity",
-		Help: "maximum number of concurrent calls, or auto to scale with the load; auto:20 scales up to 20 (default 1, but auto for code that uses @actor, @durable or per-key limits)"},
+		Help: "maximum number of concurrent calls, or auto to scale with the load; auto:20 scales up to 20 (default 1, but auto with actors, durable functions, per-key limits, the project setting concurrency, shards or external nodes)"},
 	{Name: "min", Field: "processor.min_slots", Form: messages.SettingOptions_NUMBER, Aliases: []string{"min_slots"}, Default: "0", Topic: "Capacity",
 		Help: "number of workers to keep running, each with a reserved CPU, even when there are no calls (default 0)"},
 	{Name: "force_min", Field: "processor.force_min", Form: messages.SettingOptions_SWITCH, Default: "false", Topic: "Capacity",
