@@ -31,6 +31,10 @@ func appendOften(b []byte, m proto.Message) (_ []byte, valid bool) {
 		return appendStreamResponse(b, m), validStreamResponse(m)
 	case *ResultsResponse:
 		return appendResultsResponse(b, m), validResultsResponse(m)
+	case *Turn:
+		return appendTurn(b, m), validTurn(m)
+	case *TurnInput:
+		return appendTurnInput(b, m), validTurnInput(m)
 	}
 	return b, false
 }
@@ -2001,6 +2005,157 @@ func validResultsResponse(m *ResultsResponse) bool {
 	return wire.Valid()
 }
 
+func appendTurn(b []byte, m *Turn) []byte {
+	if m.Number != 0 {
+		b = wire.Number(b, 1, m.Number)
+	}
+	if m.Time != 0 {
+		b = wire.Number(b, 2, m.Time)
+	}
+	for _, e := range m.Inputs {
+		b = appendIn(b, 3, e, appendTurnInput)
+	}
+	for _, e := range m.Requests {
+		b = appendIn(b, 4, e, appendRequest)
+	}
+	if m.Deadline != 0 {
+		b = wire.Number(b, 5, m.Deadline)
+	}
+	b = wire.Flag(b, 6, m.More)
+	b = wire.Flag(b, 7, m.ShouldContinue)
+	if len(m.Line) > 0 {
+		b = wire.Element(b, 8, m.Line)
+	}
+	b = wire.Flag(b, 9, m.UnreadAnswers)
+	if m.NextAnswer != 0 {
+		b = wire.Number(b, 10, m.NextAnswer)
+	}
+	if m.Attempt != 0 {
+		b = wire.Number(b, 140, m.Attempt)
+	}
+	if len(m.Patches) > 0 {
+		b = wire.Each(b, 610, m.Patches)
+	}
+	for _, e := range m.Discarded {
+		b = appendIn(b, 790, e, appendDiscardedAnswer)
+	}
+	for _, e := range m.Accepted {
+		b = appendIn(b, 830, e, appendJournalRef)
+	}
+	if len(m.OldBranches) > 0 {
+		b = wire.Each(b, 831, m.OldBranches)
+	}
+	if len(m.NewBranches) > 0 {
+		b = wire.Each(b, 832, m.NewBranches)
+	}
+	if len(m.Commit) > 0 {
+		b = wire.Element(b, 833, m.Commit)
+	}
+	if len(m.CallId) > 0 {
+		b = wire.Element(b, 900, m.CallId)
+	}
+	for _, e := range m.Unanswered {
+		b = appendIn(b, 1000, e, appendAwaited)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validTurn(m *Turn) bool {
+	if m == nil {
+		return true
+	}
+	for _, e := range m.Inputs {
+		if !validTurnInput(e) {
+			return false
+		}
+	}
+	for _, e := range m.Requests {
+		if !validRequest(e) {
+			return false
+		}
+	}
+	for _, e := range m.Discarded {
+		if !validDiscardedAnswer(e) {
+			return false
+		}
+	}
+	for _, e := range m.Accepted {
+		if !validJournalRef(e) {
+			return false
+		}
+	}
+	for _, e := range m.Unanswered {
+		if !validAwaited(e) {
+			return false
+		}
+	}
+	return wire.Valid(m.Patches...) &&
+		wire.Valid(m.OldBranches...) &&
+		wire.Valid(m.NewBranches...) &&
+		wire.Valid(m.GetLine(), m.GetCommit(), m.GetCallId())
+}
+
+func appendTurnInput(b []byte, m *TurnInput) []byte {
+	if m.Kind != 0 {
+		b = wire.Number(b, 1, m.Kind)
+	}
+	if m.Number != 0 {
+		b = wire.Number(b, 2, m.Number)
+	}
+	if m.Time != 0 {
+		b = wire.Number(b, 3, m.Time)
+	}
+	if m.Request != 0 {
+		b = wire.Number(b, 4, m.Request)
+	}
+	if m.State != 0 {
+		b = wire.Number(b, 5, m.State)
+	}
+	if len(m.Value) > 0 {
+		b = wire.Element(b, 6, m.Value)
+	}
+	if m.Error != nil {
+		b = appendIn(b, 7, m.Error, appendFailure)
+	}
+	if len(m.Event) > 0 {
+		b = wire.Element(b, 8, m.Event)
+	}
+	if len(m.By) > 0 {
+		b = wire.Element(b, 9, m.By)
+	}
+	if len(m.Reason) > 0 {
+		b = wire.Element(b, 10, m.Reason)
+	}
+	if len(m.Ask) > 0 {
+		b = wire.Element(b, 11, m.Ask)
+	}
+	if m.Order != 0 {
+		b = wire.Number(b, 12, m.Order)
+	}
+	if len(m.Commit) > 0 {
+		b = wire.Element(b, 610, m.Commit)
+	}
+	if len(m.QuestionHash) > 0 {
+		b = wire.Element(b, 830, m.QuestionHash)
+	}
+	b = wire.Flag(b, 831, m.AskAgain)
+	if len(m.Match) > 0 {
+		b = wire.Element(b, 920, m.Match)
+	}
+	if m.WebhookTime != 0 {
+		b = wire.Number(b, 937, m.WebhookTime)
+	}
+	return append(b, m.unknownFields...)
+}
+
+func validTurnInput(m *TurnInput) bool {
+	if m == nil {
+		return true
+	}
+	return (m.Error == nil || validFailure(m.Error)) &&
+		wire.Valid(m.GetEvent(), m.GetBy(), m.GetReason(), m.GetCommit(), m.GetQuestionHash(), m.GetMatch())
+}
+
 func appendCallOfBlock(b []byte, m *Call) []byte {
 	if m.State != 0 {
 		b = wire.Number(b, 4, m.State)
@@ -2451,8 +2606,9 @@ func (r *reader) readComplete(m *Complete, like *Complete) {
 			m.Workflow = r.bytes()
 		case 80<<3 | text:
 			r.bad = r.bad || m.Changes != nil // protobuf would merge them
-			v := new(Changes)
-			r.byProtobuf(v)
+			v, outer := new(Changes), r.enter()
+			r.readChanges(v)
+			r.leave(outer)
 			m.Changes = v
 		case 110<<3 | text:
 			r.bad = r.bad || m.Progress != nil // protobuf would merge them
@@ -3305,6 +3461,212 @@ func (r *reader) readRunTags(m *RunTags) {
 			m.Pairs = append(m.Pairs, r.string())
 		case 2<<3 | number:
 			m.Protected = uint32(r.varint())
+		default:
+			r.bad = true
+		}
+	}
+}
+
+func (r *reader) readChanges(m *Changes) {
+	for r.more() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
+		case 1<<3 | text:
+			v, outer := new(Request), r.enter()
+			r.readRequest(v)
+			r.leave(outer)
+			m.Requests = append(m.Requests, v)
+		case 2<<3 | text:
+			m.State = r.bytes()
+		case 3<<3 | number:
+			m.DeleteState = r.varint() != 0
+		case 4<<3 | text:
+			v := new(Reminder)
+			r.byProtobuf(v)
+			m.Reminders = append(m.Reminders, v)
+		case 10<<3 | number:
+			m.Deadline = int64(r.varint())
+		case 11<<3 | text:
+			v := new(Awaited)
+			r.byProtobuf(v)
+			m.Awaits = append(m.Awaits, v)
+		case 12<<3 | number:
+			m.More = r.varint() != 0
+		case 13<<3 | text:
+			r.bad = r.bad || m.ContinueAsNew != nil // protobuf would merge them
+			outer := r.enter()
+			v := r.arguments()
+			r.leave(outer)
+			m.ContinueAsNew = v
+		case 14<<3 | text:
+			v, outer := new(JournalRef), r.enter()
+			r.readJournalRef(v)
+			r.leave(outer)
+			m.Unread = append(m.Unread, v)
+		case 15<<3 | text:
+			v, outer := new(JournalRef), r.enter()
+			r.readJournalRef(v)
+			r.leave(outer)
+			m.Orphans = append(m.Orphans, v)
+		case 16<<3 | number:
+			m.Escaped = uint32(r.varint())
+		case 17<<3 | text:
+			m.Runtime = r.string()
+		case 18<<3 | number:
+			m.Version = uint32(r.varint())
+		case 19<<3 | text:
+			m.Line = r.string()
+		case 130<<3 | text:
+			v, outer := new(JournalRef), r.enter()
+			r.readJournalRef(v)
+			r.leave(outer)
+			m.Waits = append(m.Waits, v)
+		case 140<<3 | text:
+			m.Items = append(m.Items, orEmpty(r.bytes()))
+		case 150<<3 | text:
+			v := new(AskReply)
+			r.byProtobuf(v)
+			m.Replies = append(m.Replies, v)
+		case 290<<3 | text:
+			v := r.string()
+			m.Base = &v
+		case 291<<3 | number:
+			m.LoadTime = int64(r.varint())
+		case 310<<3 | text:
+			v := new(MapWrites)
+			r.byProtobuf(v)
+			m.Maps = append(m.Maps, v)
+		case 311<<3 | text:
+			m.Notifications = append(m.Notifications, r.string())
+		case 610<<3 | text:
+			m.Patches = append(m.Patches, r.string())
+		case 611<<3 | text:
+			m.OldBranches = append(m.OldBranches, r.string())
+		case 612<<3 | text:
+			m.NewBranches = append(m.NewBranches, r.string())
+		case 790<<3 | text:
+			v := new(DiscardedAnswer)
+			r.byProtobuf(v)
+			m.Discarded = append(m.Discarded, v)
+		case 830<<3 | text:
+			v, outer := new(JournalRef), r.enter()
+			r.readJournalRef(v)
+			r.leave(outer)
+			m.Accepted = append(m.Accepted, v)
+		case 1240<<3 | text:
+			m.Salt = r.bytes()
+		default:
+			r.bad = true
+		}
+	}
+}
+
+func (r *reader) readRequest(m *Request) {
+	for r.more() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
+		case 1<<3 | number:
+			m.Kind = RequestKind(r.varint())
+		case 2<<3 | number:
+			m.Number = uint32(r.varint())
+		case 3<<3 | text:
+			m.Target = r.string()
+		case 4<<3 | text:
+			m.Digest = r.bytes()
+		case 5<<3 | number:
+			m.Ordinal = uint32(r.varint())
+		case 6<<3 | text:
+			m.Line = r.string()
+		case 7<<3 | number:
+			m.Awaited = r.varint() != 0
+		case 8<<3 | number:
+			m.Of = uint32(r.varint())
+		case 9<<3 | text:
+			r.bad = r.bad || m.Arguments != nil // protobuf would merge them
+			outer := r.enter()
+			v := r.arguments()
+			r.leave(outer)
+			m.Arguments = v
+		case 10<<3 | number:
+			m.Priority = int32(r.varint())
+		case 11<<3 | number:
+			m.Delay = int64(r.varint())
+		case 12<<3 | number:
+			m.NotBefore = int64(r.varint())
+		case 13<<3 | text:
+			m.Workflow = r.bytes()
+		case 20<<3 | text:
+			m.Socket = r.string()
+		case 21<<3 | text:
+			m.Name = r.string()
+		case 22<<3 | number:
+			m.Partition = uint32(r.varint())
+		case 23<<3 | text:
+			r.bad = r.bad || m.Rejected != nil // protobuf would merge them
+			v := new(Failure)
+			r.byProtobuf(v)
+			m.Rejected = v
+		case 30<<3 | text:
+			m.Call = r.bytes()
+		case 110<<3 | text:
+			m.Tags = append(m.Tags, r.string())
+		case 120<<3 | text:
+			r.bad = r.bad || m.Policy != nil // protobuf would merge them
+			v := new(StepPolicy)
+			r.byProtobuf(v)
+			m.Policy = v
+		case 150<<3 | text:
+			m.Event = r.string()
+		case 151<<3 | text:
+			m.Path = r.string()
+		case 152<<3 | text:
+			v := r.string()
+			m.Refusal = &v
+		case 153<<3 | number:
+			m.AnyOwner = r.varint() != 0
+		case 720<<3 | text:
+			m.RunTags = append(m.RunTags, r.string())
+		case 740<<3 | text:
+			m.SharedLimit = r.string()
+		case 910<<3 | text:
+			m.Shards = r.bytes()
+		case 920<<3 | text:
+			m.Match = r.string()
+		case 930<<3 | number:
+			m.NoLimit = r.varint() != 0
+		case 931<<3 | number:
+			m.Estimate = int64(r.varint())
+		case 937<<3 | text:
+			m.RoutingKey = r.string()
+		case 938<<3 | number:
+			m.Optional = r.varint() != 0
+		default:
+			r.bad = true
+		}
+	}
+}
+
+func (r *reader) readJournalRef(m *JournalRef) {
+	for r.more() {
+		tag := uint64(r.body[r.at])
+		if tag < 0x80 {
+			r.at++
+		} else {
+			tag = r.varint()
+		}
+		switch tag {
+		case 1<<3 | number:
+			m.Number = uint32(r.varint())
 		default:
 			r.bad = true
 		}

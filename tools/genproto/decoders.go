@@ -12,7 +12,7 @@ import (
 // them.
 var decoded = []string{"Enqueue", "EnqueueBatch", "Complete", "PutChunk", "Arguments", "NamedValue",
 	"CallRequest", "CallResponse", "AwaitSomeResponse", "Call", "Event",
-	"RunRequest", "StreamRequest", "StreamResponse", "ResultsResponse", "CallInfo", "Position", "RunTags"}
+	"RunRequest", "StreamRequest", "StreamResponse", "ResultsResponse", "CallInfo", "Position", "RunTags", "Changes", "Request", "JournalRef"}
 
 // The three tables below save allocations. A new field needs no entry in them. The names that they
 // use are defined in messages/decode_alloc.go.

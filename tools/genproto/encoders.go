@@ -11,7 +11,7 @@ import (
 
 // encoded lists the messages that messages.Append encodes directly, including nested messages.
 var encoded = []string{"Enqueue", "Complete", "CompleteBatch", "PutChunk", "CallRequest", "CallResponse", "AwaitSomeResponse",
-	"CallInfo", "StreamResponse", "ResultsResponse"}
+	"CallInfo", "StreamResponse", "ResultsResponse", "Turn", "TurnInput"}
 
 // ofBlock lists the Call fields that a block stores once for all its calls (partition/state/call).
 // A block also stores their first event.

@@ -37,17 +37,18 @@ type owner struct {
 	generation uint64
 	worker     *workerpool.Handle
 	cancel     context.CancelFunc
-	reaped     chan struct{} // closed when the worker's processes are gone
-	cause      cause         // why the worker is being ended
-	worked     bool          // it has finished a call
-	fed        []work        // unanswered, in order; the first is running
-	begun      bool          // the first of them, as far as the worker has told
-	disarm     func()        // of the running call's time limit
-	timer      uint64        // identifies the latest timer, since a stopped one may have fired
-	deadline   time.Time     // when that timer fires
-	timeLeft   time.Duration // of the time limit, while the runner waits for a commit
-	over       int64         // when that, or another bound, was reached, in microseconds
-	fence      time.Time     // the deadline that the worker was given, or zero
+	reaped     chan struct{}   // closed when the worker's processes are gone
+	cause      cause           // why the worker is being ended
+	worked     bool            // it has finished a call
+	fed        []work          // unanswered, in order; the first is running
+	sending    []contract.Work // reused by each feed
+	begun      bool            // the first of them, as far as the worker has told
+	disarm     func()          // of the running call's time limit
+	timer      uint64          // identifies the latest timer, since a stopped one may have fired
+	deadline   time.Time       // when that timer fires
+	timeLeft   time.Duration   // of the time limit, while the runner waits for a commit
+	over       int64           // when that, or another bound, was reached, in microseconds
+	fence      time.Time       // the deadline that the worker was given, or zero
 	gauge
 }
 
@@ -229,9 +230,9 @@ func (o *owner) feed(c actor.Context, f *feed) {
 		o.fed = append(o.fed, f.works...)
 		return
 	}
-	some := make([]contract.Work, len(f.works))
+	some := o.sending[:0]
 	for i, w := range f.works {
-		some[i] = w.Work
+		some = append(some, w.Work)
 		if some[i].TimeLimit = w.limit; w.limit > 0 && i+len(o.fed) == 0 && !o.startsLate(&w) {
 			some[i].LimitStart = time.Now().UnixMicro()
 		}
@@ -240,6 +241,8 @@ func (o *owner) feed(c actor.Context, f *feed) {
 		o.system.Log.Warn("cannot send calls to the worker", "actor", c.Self().Id, "error", err)
 		o.worker.Kill()
 	}
+	clear(some)
+	o.sending = some
 	for i := range f.works {
 		f.works[i].Arguments, f.works[i].State, f.works[i].Turn = nil, nil, nil // with the worker now
 	}

@@ -24,7 +24,7 @@ func hasContext(w *contract.Work) bool {
 
 // AppendContext appends the JSON of a call's context.
 func AppendContext(b []byte, w *contract.Work) []byte {
-	b = appendString(append(b, `{"kind":`...), w.Kind.Word())
+	b = appendString(append(b, `{"kind":`...), functionKinds[w.Kind])
 	b = rawMember(b, "checkpoint", w.Checkpoint)
 	tags := w.Tags
 	if messages.IsLiveRead(w.Kind, tags) {
@@ -37,7 +37,7 @@ func AppendContext(b []byte, w *contract.Work) []byte {
 	if step != nil {
 		b = appendString(append(member(b, "step"), `{"name":`...), step.Name)
 		b = stringMember(b, "parent", messages.CallIDFrom(step.Parent).String())
-		b = stringMember(b, "kind", step.Kind.Word())
+		b = stringMember(b, "kind", functionKinds[step.Kind])
 		b = appendTags(b, step.Tags, step.RunTags)
 		b = append(intMember(b, "request", int64(step.Request)), '}')
 	}
@@ -103,7 +103,7 @@ func appendInput(b []byte, in *messages.TurnInput) []byte {
 	switch in.Kind {
 	case messages.InputKind_INPUT_OUTCOME:
 		b = intMember(b, "request", int64(in.Request))
-		b = stringMember(b, "state", in.State.String())
+		b = stringMember(b, "state", messages.CallState_name[int32(in.State)])
 	case messages.InputKind_INPUT_EVENT:
 		b = stringMember(b, "event", in.Event)
 		b = stringMember(b, "match", in.Match)
@@ -136,10 +136,11 @@ func appendRecordedRequest(b []byte, r *messages.Request) []byte {
 	return append(stringMember(b, "line", r.Line), '}')
 }
 
-// The protocol's names for the kinds of inputs and requests.
+// The protocol's names for the kinds of functions, inputs and requests.
 var (
-	inputKinds   = kindNames[messages.InputKind](messages.InputKind_name)
-	requestKinds = kindNames[messages.RequestKind](messages.RequestKind_name)
+	functionKinds = kindNames[messages.FunctionKind](messages.FunctionKind_name)
+	inputKinds    = kindNames[messages.InputKind](messages.InputKind_name)
+	requestKinds  = kindNames[messages.RequestKind](messages.RequestKind_name)
 )
 
 // kindNames turns enum names such as REQUEST_CALL into "call".

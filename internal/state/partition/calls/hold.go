@@ -111,8 +111,8 @@ func Due(ctx *apply.Context, seq uint64) {
 	ctx.Settle(k)
 }
 
-// Suspend holds a durable call until Wake, and writes its record. The call must be RUNNING without
-// a lease, or woken. It keeps its permit. Suspending a suspended call does nothing.
+// Suspend holds a durable call until Wake. The call must be RUNNING without a lease, or woken. It
+// keeps its permit. Suspending a suspended call does nothing. The caller writes the record.
 func Suspend(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	switch {
 	case rec.Held == messages.Hold_HOLD_SUSPENDED:
@@ -136,7 +136,6 @@ func Suspend(ctx *apply.Context, k *socket.Socket, rec *call.Record) {
 	}
 	rec.Lastupdated = ctx.Now
 	hold(ctx, k, rec, messages.Hold_HOLD_SUSPENDED)
-	ctx.Recent.Calls.Put(ctx.Tx, rec)
 	ctx.Settle(k)
 }
 

@@ -49,17 +49,7 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 	}
 	if rec.Kind.Durable() {
 		call.CachePlace(ctx.Tx, rec)
-		h := prepare(ctx, p, rec, start.Code)
-		if !messages.CanPrepare(served, h.Commit()) {
-			moveTo(ctx, p, rec, h, served)
-		}
-		var inputs []*messages.TurnInput
-		if h.Next.Time == 0 || plant.On(plant.TurnInputsMove) {
-			inputs = plan(ctx, rec, h)
-		} else {
-			inputs = h.InputsAfter(ctx.Tx, h.Delivered, h.Next.Through)
-		}
-		h.Save(ctx.Tx)
+		h, inputs := prepareTurn(ctx, p, rec, start, served)
 		addTurn(ctx.Tx, ctx.Partition.Level, h, start, inputs, warm)
 		if ctx.Partition.Level >= messages.LevelJournalChecks {
 			addAnswerChecks(ctx.Tx, h, start.Turn)
@@ -100,6 +90,25 @@ func LeasedAgain(view kv.View, rec *call.Record, start *messages.Start, slotComm
 		level := apply.LoadPartition(view).Level
 		start.Turn.RecordsPatches, start.Turn.Matches = level >= messages.LevelPatches, level >= messages.Level070
 	}
+}
+
+// prepareTurn pins and plans the turn of a start. It returns the call's head, which is read-only, and the turn's inputs.
+func prepareTurn(ctx *apply.Context, p *processor.Processor, rec *call.Record, start *messages.Start, served string) (h *journal.Head, inputs []*messages.TurnInput) {
+	if start.Claimed { // SettleOffer has done both
+		h, _ = journal.Peek(ctx.Tx, rec.Seq)
+		return h, h.InputsAfter(ctx.Tx, h.Delivered, h.Next.Through)
+	}
+	h = prepare(ctx, p, rec, start.Code)
+	if !messages.CanPrepare(served, h.Commit()) {
+		moveTo(ctx, p, rec, h, served)
+	}
+	if h.Next.Time == 0 || plant.On(plant.TurnInputsMove) {
+		inputs = plan(ctx, rec, h)
+	} else {
+		inputs = h.InputsAfter(ctx.Tx, h.Delivered, h.Next.Through)
+	}
+	h.Save(ctx.Tx)
+	return h, inputs
 }
 
 // prepare returns the head of a leased call with its code pinned. ofWorkflow is the earlier code

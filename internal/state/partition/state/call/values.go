@@ -38,7 +38,7 @@ func PutEncoded(tx kv.Tx, seq uint64, value []byte) {
 // DropArguments deletes the arguments of a call that came alone.
 func DropArguments(tx kv.Tx, seq uint64) { tx.Delete(key(arguments, seq)) }
 
-// Arguments gives the arguments of a call; none were kept for none.
+// Arguments returns the arguments of a call. The caller must not change them.
 func Arguments(view kv.View, r *Record) *messages.Arguments {
 	if r.Block != 0 {
 		return OpenBlock(view, r.Block).arguments(view, r.Seq)
@@ -46,16 +46,23 @@ func Arguments(view kv.View, r *Record) *messages.Arguments {
 	if r.IsBareStep() {
 		return new(messages.Arguments)
 	}
-	if r.isActive() { // its turns and steps share the bytes
-		value, _ := cache.Read(view, key(arguments, r.Seq))
-		a, err := messages.ReadArguments(value)
-		if err != nil {
-			codec.Fail("decode arguments: %v", err)
+	if r.isActive() { // its turns and steps share them
+		if a := cache.Decode(view, key(arguments, r.Seq), readArguments); a != nil {
+			return a
 		}
-		return a
+		return new(messages.Arguments)
 	}
 	value, _ := view.Get(key(arguments, r.Seq))
 	return DecodeArguments(value)
+}
+
+// readArguments is like DecodeArguments, but the result shares the value's memory.
+func readArguments(value []byte) *messages.Arguments {
+	a, err := messages.ReadArguments(value)
+	if err != nil {
+		codec.Fail("decode arguments: %v", err)
+	}
+	return a
 }
 
 // EncodeArguments gives arguments as they are kept.

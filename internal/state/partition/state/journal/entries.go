@@ -49,7 +49,7 @@ func (h *Head) must(view kv.View, kind byte, n uint32) []byte {
 func (h *Head) AddInput(tx kv.Tx, in *messages.TurnInput) {
 	h.Inputs++
 	in.Number = h.Inputs
-	value := encode(nil, in)
+	value := encode(make([]byte, 0, 80+len(in.Value)), in)
 	h.Size += uint64(countedSize(in, value))
 	tx.Set(h.key(inputEntry, in.Number), value)
 	if in.Kind == messages.InputKind_INPUT_EVENT {

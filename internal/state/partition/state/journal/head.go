@@ -373,7 +373,13 @@ func scan(view kv.View, prefix string) iter.Seq2[[]byte, []byte] {
 }
 
 func encode(b []byte, m proto.Message) []byte {
-	b, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(b, m)
+	var err error
+	switch m.(type) {
+	case *messages.Turn, *messages.TurnInput: // their generated encoders are deterministic too
+		b, err = messages.Append(b, m)
+	default:
+		b, err = proto.MarshalOptions{Deterministic: true}.MarshalAppend(b, m)
+	}
 	if err != nil {
 		codec.Fail("encode %T: %v", m, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/elasticcode/flow/internal/state/kv"
+	"github.com/elasticcode/flow/internal/state/partition/state/cache"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/messages"
 )
@@ -37,7 +38,7 @@ type Step struct {
 }
 
 func stepKey(socket uint32, name string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte(stepHeads), socket), name...)
+	return append(binary.BigEndian.AppendUint32(append(make([]byte, 0, 48), stepHeads...), socket), name...)
 }
 
 func numberKey(series uint32) []byte {
@@ -61,7 +62,11 @@ func Steps(view kv.View, socket uint32) (all []*Step) {
 // OpenStep returns the series that counts a step, and creates it if necessary. It also reports whether
 // it has dropped an idle series to make room. The caller must save the result.
 func OpenStep(tx kv.Tx, socket uint32, name string, now int64) (_ *Step, dropped bool) {
-	if value, ok := tx.Get(stepKey(socket, name)); ok {
+	key := stepKey(socket, name)
+	if s := cache.Decoded[Step](tx, key); s != nil { // it can be changed, because Save then replaces the cached bytes
+		return s, false
+	}
+	if value, ok := tx.Get(key); ok {
 		return readStep(socket, name, value), false
 	}
 	var others, idlest *Step
@@ -109,7 +114,7 @@ func newStepSeries(tx kv.Tx) uint32 {
 
 // Save writes the head of the series.
 func (s *Step) Save(tx kv.Tx) {
-	tx.Set(stepKey(s.Socket, s.Name), s.Append(binary.BigEndian.AppendUint32(make([]byte, 0, 4+s.SizeHint()), s.Series)))
+	cache.Write(tx, stepKey(s.Socket, s.Name), s.Append(binary.BigEndian.AppendUint32(make([]byte, 0, 4+s.SizeHint()), s.Series)), s)
 }
 
 // Drop deletes the series. Its closed rows stay until the next compaction.
