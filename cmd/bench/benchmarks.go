@@ -47,6 +47,7 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	apps.PinnedCalls,
 	apps.DurableLoads,
 	apps.ActorCosts,
+	apps.BusyActor,
 	apps.GoFunctions,
 	apps.Saves,
 	apps.WaitingCalls,

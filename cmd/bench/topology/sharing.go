@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/elasticcode/flow/cmd/bench/harness"
 	"github.com/elasticcode/flow/cmd/bench/report"
@@ -37,12 +38,32 @@ func BusyProcessors(ctx context.Context, o harness.Options, dir string, r *repor
 			return err
 		}
 	}
-	over := func(processors int) side {
-		return side{fmt.Sprint(processors, " busy Python processors"), func(ctx context.Context, caller int) error {
+	over := func(processors int) harness.TurnLoad {
+		return harness.TurnLoad{What: fmt.Sprint(processors, " busy Python processors"), Call: func(ctx context.Context, caller int) error {
 			return w.Call(ctx, w.Clients[0], socket(caller%processors))
 		}}
 	}
-	return compareSides(ctx, o, r, cmp.Or(o.InFlight, busyCallers), over(busyProcessors), over(2), "70%")
+	many, two, callers := over(busyProcessors), over(2), cmp.Or(o.InFlight, busyCallers)
+	if err := awaitWorkers(ctx, callers, many.Call); err != nil {
+		return err
+	}
+	turns, err := w.TakeTurns(ctx, callers, o.Each, [2]harness.TurnLoad{many, two}, r)
+	if err != nil {
+		return err
+	}
+	r.AddResource(1, many.What+" / "+two.What+" (target 50%)", 100*turns.Ratio(func(c harness.Costs) float64 { return c.PerSec }), "%")
+	return nil
+}
+
+// awaitWorkers runs a load until no call has had to wait for the start of a worker for a second.
+func awaitWorkers(ctx context.Context, callers int, call request) error {
+	const slow = 100 // milliseconds
+	for deadline := time.Now().Add(harness.StartLimit); time.Now().Before(deadline); {
+		if f := harness.ClosedLoop(ctx, callers, time.Second, 1, call); f.Max < slow || f.Failed > 0 {
+			return ctx.Err() // the measurement reports failures
+		}
+	}
+	return fmt.Errorf("calls still take over %d ms after %s", slow, harness.StartLimit)
 }
 
 // OneBusyShard compares calls that wait in one shard of four with the same calls in a processor without shards.
