@@ -104,20 +104,21 @@ func (p *Partition) Applied(_ uint64, results []messages.Result) {
 		n += len(results[i].Effects)
 	}
 	effects := make([]proto.Message, 0, n)
-	var counted Counts
 	for i := range results {
-		for _, e := range results[i].Effects {
-			switch e := e.(type) {
-			case *messages.Ended:
-				p.waiters.wake(e.Call)
-				counted.ended(e.Call)
-				if p.system.Traced != nil && e.Call.Seq > 0 && len(e.Call.Joined) == 0 {
-					p.system.Traced(e.Call)
-				}
-			case *messages.Start:
-				counted.started(e)
+		effects = append(effects, results[i].Effects...)
+	}
+	var counted Counts
+	hold := holdFor(effects)
+	for _, e := range effects {
+		switch e := e.(type) {
+		case *messages.Ended:
+			p.waiters.wake(e.Call, hold)
+			counted.ended(e.Call)
+			if p.system.Traced != nil && e.Call.Seq > 0 && len(e.Call.Joined) == 0 {
+				p.system.Traced(e.Call)
 			}
-			effects = append(effects, e)
+		case *messages.Start:
+			counted.started(e)
 		}
 	}
 	p.counts.add(&counted)

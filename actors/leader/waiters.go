@@ -24,6 +24,7 @@ type waiters struct {
 	byCall  map[messages.CallID][]listener
 	byBatch map[messages.CallID][]*gathering // by the id with index 0
 	lately  lately
+	held    heldResults
 }
 
 // listener is told once of each call that it is registered for: of its end, or
@@ -94,11 +95,9 @@ func (w *waiters) forget(id messages.CallID, one listener) {
 	}
 }
 
-// wake tells all who wait for a call.
-func (w *waiters) wake(call *messages.Call) {
+// notify passes a call to its waiters. The caller holds mu.
+func (w *waiters) notify(call *messages.Call) {
 	id := messages.CallIDFrom(call.Id)
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	taken := false
 	if all := w.byCall[id]; len(all) > 0 {
 		for _, one := range all {
@@ -125,6 +124,7 @@ func (w *waiters) open() {
 func (w *waiters) close(forGood bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.releaseHeld()
 	w.leading, w.stopped = false, w.stopped || forGood
 	for _, all := range w.byCall {
 		for _, one := range all {

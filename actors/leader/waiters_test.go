@@ -30,7 +30,7 @@ func TestForgettingAWaiterDoesNotCopyTheOthers(t *testing.T) {
 	if allocs := testing.AllocsPerRun(50, forget); allocs != 0 {
 		t.Errorf("forget allocates %v times, want 0", allocs)
 	}
-	w.wake(&messages.Call{Id: id.Bytes()})
+	w.wake(&messages.Call{Id: id.Bytes()}, 0)
 	for i, one := range all {
 		if got, want := len(one.end) == 1, i >= left; got != want {
 			t.Errorf("waiter %d notified: %v, want %v", i, got, want)
