@@ -1,12 +1,16 @@
 package blob
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"lukechampine.com/blake3"
 
 	"github.com/elasticcode/flow/messages"
 )
@@ -115,5 +119,33 @@ func TestDeletedFoldersAreCreatedAgain(t *testing.T) {
 		if r := put(t, s, "again", 1); !open(t, dir, 100).Has(r) {
 			t.Errorf("without the folder %q, a blob is not stored", folder)
 		}
+	}
+}
+
+func TestLargeAndSmallWritesAreHashedInOrder(t *testing.T) {
+	s := open(t, t.TempDir(), 10*pieceSize)
+	w, err := s.Create()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []byte
+	buffer := make([]byte, 2*pieceSize+1)
+	for i, size := range []int{pieceSize, 1, len(buffer), pieceSize, 0, 7, pieceSize} {
+		copy(buffer, bytes.Repeat([]byte{byte(i)}, size))
+		if _, err := w.Write(buffer[:size]); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, buffer[:size]...)
+	}
+	r, _, err := w.Commit()
+	if err != nil || r.Hash != blake3.Sum256(all) {
+		t.Fatalf("got the hash %x, %v, want %x", r.Hash, err, blake3.Sum256(all))
+	}
+	var want checksums
+	if _, _ = want.Write(all); !slices.Equal(s.files[r.Hash].sums, want.sums) {
+		t.Error("the checksums are not those of the data")
+	}
+	if err := s.Verify(r); err != nil {
+		t.Error(err)
 	}
 }

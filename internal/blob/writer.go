@@ -27,11 +27,14 @@ var (
 
 // Writer writes a new blob.
 type Writer struct {
-	store  *Store
-	file   *os.File // nil after Commit or Abort
-	hasher *blake3.Hasher
-	size   int64
-	blocks checksums
+	store *Store
+	file  *os.File // nil after Commit or Abort
+	size  int64
+
+	hashing sync.WaitGroup // wait for it before using the fields below
+	hasher  *blake3.Hasher
+	blocks  checksums
+	hashErr error
 }
 
 // Create starts a new blob. The caller must call Commit or Abort.
@@ -56,15 +59,36 @@ func (w *Writer) Write(p []byte) (int, error) {
 	if err := w.store.MakeRoom(n); err != nil {
 		return 0, err
 	}
+	large := n >= pieceSize
+	if large {
+		reserve(w.file, w.size, n)
+	}
 	if _, err := w.file.WriteAt(p, w.size); err != nil {
 		return 0, diskError(err)
 	}
-	if n >= pieceSize {
+	if large {
 		startWriteback(w.file, w.size, n)
 	}
+	w.hashing.Wait()
+	if hashes := io.MultiWriter(w.hasher, &w.blocks); large {
+		// The caller may reuse p, so the piece is read back while the next one is written.
+		piece := io.NewSectionReader(w.file, w.size, n)
+		w.hashing.Go(func() {
+			if _, err := Copy(hashes, piece); err != nil {
+				w.hashErr = err
+			}
+		})
+	} else {
+		_, _ = hashes.Write(p) // it cannot fail
+	}
 	w.size += n
-	_, _ = w.blocks.Write(p) // it cannot fail
-	return w.hasher.Write(p)
+	return len(p), nil
+}
+
+// sum returns the hash of all that was written.
+func (w *Writer) sum() (Hash, error) {
+	w.hashing.Wait()
+	return Hash(w.hasher.Sum(nil)), w.hashErr
 }
 
 // Written reads the bytes that were written so far. It is valid until Commit or Abort.
@@ -87,7 +111,7 @@ func diskError(err error) error {
 
 // Abort discards the blob. After Commit, it does nothing.
 func (w *Writer) Abort() {
-	if w.file != nil {
+	if w.hashing.Wait(); w.file != nil {
 		_ = errors.Join(w.file.Close(), os.Remove(w.file.Name())) // the next start deletes what remains
 		w.file = nil
 	}
@@ -98,7 +122,11 @@ func (w *Writer) Abort() {
 func (w *Writer) Commit() (r messages.Reference, release func(), err error) {
 	defer w.Abort()
 	s := w.store
-	r = messages.Reference{Hash: Hash(w.hasher.Sum(nil)), Size: uint64(w.size), Blob: true}
+	hash, err := w.sum()
+	if err != nil {
+		return r, func() {}, err
+	}
+	r = messages.Reference{Hash: hash, Size: uint64(w.size), Blob: true}
 	unpin := s.Pin(r)
 	info, err := w.file.Stat()
 	if err == nil {
@@ -158,7 +186,9 @@ func (s *Store) Receive(r messages.Reference, from io.Reader) error {
 	if uint64(w.size) != r.Size {
 		return io.ErrUnexpectedEOF
 	}
-	if Hash(w.hasher.Sum(nil)) != r.Hash {
+	if hash, err := w.sum(); err != nil {
+		return err
+	} else if hash != r.Hash {
 		return fmt.Errorf("blob %x: %w", r.Hash, ErrMismatch)
 	}
 	_, release, err := w.Commit()

@@ -26,7 +26,7 @@ func newSharedMemory() (*os.File, error) {
 func (p *Process) resizeAnswers(large bool) {
 	size := 64 << 10 // the default
 	if large {
-		size = protocol.BlobChunk
+		size = protocol.BlobChunk // not more than MAX_PIPE in outputs.py
 	}
 	if raw, err := p.answers.SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { _, _ = unix.FcntlInt(fd, unix.F_SETPIPE_SZ, size) })

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import json
 import os
+from functools import lru_cache
 from itertools import count
 
 from .bundled._values._tags import TEMPORARY
-from .pipe import ANSWERS, ARTIFACTS, ARTIFACTS_FRAME, BLOB, BLOB_FRAME, SEND_LOCK
+from .pipe import ANSWERS, ARTIFACTS, ARTIFACTS_FRAME, BLOB, BLOB_FRAME, PIPE, SEND_LOCK, write_all
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
 IOV_MAX = 1024
+MAX_PIPE = 1 << 20  # the largest capacity that the node gives the pipe
+MIN_SPLICED = 4 << 20  # bytes; a smaller blob is not worth the import of ctypes
+MAX_SPLICED_BUFFERS = 16  # in one frame; more are written with one system call
 MAX_BLOCKING = 8 << 20  # bytes of files that a result sends from the event loop of concurrent calls
 
 
@@ -61,17 +65,20 @@ class Outputs:
 
     def send(self, number: int, content: Any) -> None:
         left = content.size
+        splices = left >= MIN_SPLICED and not content.path  # a file's chunks share one buffer
         for chunk in content.chunks() if left else [[]]:
             size = sum(map(len, chunk))
             left -= size
+            # The end is copied. Once it is in the pipe, the node has read all that was spliced, so the memory may change.
+            write = splice_buffers if splices and left >= MAX_PIPE else write_buffers
             with SEND_LOCK:
-                self.write([BLOB_FRAME.pack(BLOB_FRAME.size - 4 + size, BLOB, self.seq, number, not left), *chunk])
+                self.write([BLOB_FRAME.pack(BLOB_FRAME.size - 4 + size, BLOB, self.seq, number, not left), *chunk], write)
 
-    def write(self, frame: list[Any]) -> None:
+    def write(self, frame: list[Any], write: Callable[[list[Any]], None] | None = None) -> None:
         """Sends a frame. The caller holds SEND_LOCK."""
         if self.closed:
             raise ValueError("a file or other binary data cannot be stored after the call has ended")
-        self.runner.uninterrupted(write_buffers, frame)
+        self.runner.uninterrupted(write or write_buffers, frame)
 
     def directory(self) -> str:
         """Returns the path for the call's temporary files. The caller creates it."""
@@ -104,3 +111,22 @@ def write_buffers(buffers: list[Any]) -> None:
             at += 1
         if written:
             buffers[at] = buffers[at][written:]
+
+
+def splice_buffers(buffers: list[Any]) -> None:
+    """Is like write_buffers, but the pipe may refer to the large buffers instead of copying them."""
+    splice = find_splice()
+    if splice is None or len(buffers) > MAX_SPLICED_BUFFERS:
+        return write_buffers(buffers)
+    for buffer in buffers:
+        if rest := splice(buffer) if len(buffer) >= PIPE else buffer:
+            write_all(ANSWERS, rest)
+
+
+@lru_cache(maxsize=1)
+def find_splice() -> Callable[[memoryview], memoryview] | None:
+    try:
+        from .splice import splice
+    except (ImportError, AttributeError, OSError):  # there is no ctypes, or no vmsplice
+        return None
+    return splice
