@@ -38,6 +38,9 @@ func ActorCosts(ctx context.Context, o harness.Options, dir string, r *report.Re
 		{What: "a hot actor among busy ones", Run: func(ctx context.Context, b harness.Build) (report.Figure, error) {
 			return hotActor(ctx, b.Network, o.Each)
 		}},
+		{What: "a single actor", Run: func(ctx context.Context, b harness.Build) (report.Figure, error) {
+			return harness.ClosedLoop(ctx, busyActorCallers, o.Each, 1, callOneActor(b.Network)), nil
+		}},
 		{What: "functions with three children", Run: callers(socketThreeSteps)},
 	}, func(l harness.BuildLoad) bool { return !o.Wants("actor costs: " + l.What) })
 	if len(loads) == 0 || o.Only.String() == "" {

@@ -23,9 +23,7 @@ func BusyActor(ctx context.Context, o harness.Options, dir string, r *report.Rep
 		return err
 	}
 	defer w.Close()
-	methods := harness.TurnLoad{What: "methods of one actor", Call: func(ctx context.Context, _ int) error {
-		return finishes(ctx, w, &messages.RunRequest{Socket: socketCounter}, 0)
-	}}
+	methods := harness.TurnLoad{What: "methods of one actor", Call: callOneActor(w)}
 	submits := harness.TurnLoad{What: "small submits",
 		Call: func(ctx context.Context, _ int) error {
 			_, err := w.Clients[0].Submit(ctx, &messages.RunRequest{Socket: socketSame, Data: new("0")})
@@ -41,4 +39,10 @@ func BusyActor(ctx context.Context, o harness.Options, dir string, r *report.Rep
 	r.AddResource(1, "CPU time of the node and its workers for a method of one actor (target 4)", turns.Ratio(harness.Costs.TotalCPU), "small submits")
 	r.AddResource(1, "elapsed time for a method of one actor", turns.Ratio(func(c harness.Costs) float64 { return 1 / c.PerSec }), "small submits")
 	return nil
+}
+
+func callOneActor(w *harness.Network) func(context.Context, int) error {
+	return func(ctx context.Context, _ int) error {
+		return finishes(ctx, w, &messages.RunRequest{Socket: socketCounter}, 0)
+	}
 }
