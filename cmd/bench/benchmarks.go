@@ -5,6 +5,7 @@ import (
 
 	"github.com/elasticcode/flow/cmd/bench/apps"
 	"github.com/elasticcode/flow/cmd/bench/calls"
+	"github.com/elasticcode/flow/cmd/bench/features"
 	"github.com/elasticcode/flow/cmd/bench/harness"
 	"github.com/elasticcode/flow/cmd/bench/python"
 	"github.com/elasticcode/flow/cmd/bench/report"
@@ -89,4 +90,5 @@ var benchmarks = []func(context.Context, harness.Options, string, *report.Report
 	topology.AnswerLatency,
 	calls.Backlog,
 	apps.AgentChat,
+	features.Costs,
 }

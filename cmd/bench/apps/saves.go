@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -105,11 +104,11 @@ func (p savedProject) measure(ctx context.Context, o harness.Options, dir string
 	median := func(change func() error) (float64, error) {
 		var used []float64
 		for range savesMeasured {
-			before := treeSeconds(w.Nodes[0].PID(), dev.Process.Pid)
+			before := harness.TreeCPU(w.Nodes[0].PID(), dev.Process.Pid)
 			if err := errors.Join(change(), projectShell(ctx, w, "flowcli run "+p.call).Run()); err != nil {
 				return 0, err
 			}
-			used = append(used, treeSeconds(w.Nodes[0].PID(), dev.Process.Pid)-before)
+			used = append(used, (harness.TreeCPU(w.Nodes[0].PID(), dev.Process.Pid) - before).Seconds())
 		}
 		slices.Sort(used)
 		return used[len(used)/2], nil
@@ -163,28 +162,4 @@ func killWorker(ctx context.Context, w *harness.Network) error {
 		}
 		return false
 	})
-}
-
-// treeSeconds returns the CPU time of some processes and their descendants, including those that have exited.
-func treeSeconds(pids ...int) (seconds float64) {
-	const ticksPerSecond = 100
-	for _, pid := range pids {
-		fields, err := harness.StatOf(pid)
-		if err != nil {
-			continue // it has just exited
-		}
-		for _, field := range fields[11:15] { // user and system time, of the process and its reaped children
-			ticks, _ := strconv.ParseFloat(field, 64)
-			seconds += ticks / ticksPerSecond
-		}
-		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid)) // the pattern is valid
-		for _, file := range threads {
-			children, _ := os.ReadFile(file) // the thread may have exited
-			for child := range strings.FieldsSeq(string(children)) {
-				id, _ := strconv.Atoi(child)
-				seconds += treeSeconds(id)
-			}
-		}
-	}
-	return seconds
 }

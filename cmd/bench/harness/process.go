@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"runtime/pprof"
 	"strconv"
 	"strings"
@@ -55,6 +56,32 @@ func (w *Network) WorkersCPU() (all time.Duration) {
 				used, _ := CPUTime(pid)
 				all += used
 				break
+			}
+		}
+	}
+	return all
+}
+
+// TreeCPU returns the CPU time of some processes and their descendants, including those that have exited.
+func TreeCPU(pids ...int) (all time.Duration) {
+	const tick = 10 * time.Millisecond
+	for _, pid := range pids {
+		fields, err := StatOf(pid)
+		if err != nil {
+			continue // it has just exited
+		}
+		own, _ := CPUTime(pid)
+		all += own
+		for _, field := range fields[13:15] { // user and system time of its reaped children
+			ticks, _ := strconv.Atoi(field)
+			all += time.Duration(ticks) * tick
+		}
+		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid)) // the pattern is valid
+		for _, file := range threads {
+			children, _ := os.ReadFile(file) // the thread may have exited
+			for child := range strings.FieldsSeq(string(children)) {
+				id, _ := strconv.Atoi(child)
+				all += TreeCPU(id)
 			}
 		}
 	}
