@@ -11766,6 +11766,9 @@ type ListCallsRequest struct {
 	Results bool `protobuf:"varint,9,opt,name=results,proto3" json:"results,omitempty"`
 	// If true, includes each call's `input`.
 	Inputs bool `protobuf:"varint,790,opt,name=inputs,proto3" json:"inputs,omitempty"`
+	// If true, includes each call's `arguments`, unless they exceed 16 KiB. A page then has at most 100
+	// calls.
+	Arguments bool `protobuf:"varint,791,opt,name=arguments,proto3" json:"arguments,omitempty"`
 	// The positions of earlier writes. If set, the list includes the effects of those writes.
 	After []*Position `protobuf:"bytes,10,rep,name=after,proto3" json:"after,omitempty"`
 	// If true, lists only workflows instead of a socket's calls.
@@ -11907,6 +11910,13 @@ func (x *ListCallsRequest) GetResults() bool {
 func (x *ListCallsRequest) GetInputs() bool {
 	if x != nil {
 		return x.Inputs
+	}
+	return false
+}
+
+func (x *ListCallsRequest) GetArguments() bool {
+	if x != nil {
+		return x.Arguments
 	}
 	return false
 }
@@ -12222,6 +12232,9 @@ type FindCallsRequest struct {
 	Rows int32 `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"`
 	// If true, includes each call's `input`.
 	Inputs bool `protobuf:"varint,790,opt,name=inputs,proto3" json:"inputs,omitempty"`
+	// If true, includes each call's `arguments`, unless they exceed 16 KiB. A page then has at most 100
+	// calls.
+	Arguments bool `protobuf:"varint,791,opt,name=arguments,proto3" json:"arguments,omitempty"`
 	// The `nextPageToken` of the previous response. Empty for the first page.
 	PageToken string `protobuf:"bytes,10,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Looks up the calls submitted with this idempotency key, without a scan. All other fields are
@@ -12338,6 +12351,13 @@ func (x *FindCallsRequest) GetRows() int32 {
 func (x *FindCallsRequest) GetInputs() bool {
 	if x != nil {
 		return x.Inputs
+	}
+	return false
+}
+
+func (x *FindCallsRequest) GetArguments() bool {
+	if x != nil {
+		return x.Arguments
 	}
 	return false
 }
@@ -24711,7 +24731,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fDropDeadRequest\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\tR\x03ids\",\n" +
 	"\x10DropDeadResponse\x12\x18\n" +
-	"\adropped\x18\x01 \x03(\tR\adropped\"\xf9\x05\n" +
+	"\adropped\x18\x01 \x03(\tR\adropped\"\x9e\x06\n" +
 	"\x10ListCallsRequest\x12\x16\n" +
 	"\x06socket\x18\x01 \x01(\tR\x06socket\x12\x16\n" +
 	"\x06states\x18\x02 \x03(\tR\x06states\x12\x1e\n" +
@@ -24725,7 +24745,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\b \x01(\tR\tpageToken\x12\x18\n" +
 	"\aresults\x18\t \x01(\bR\aresults\x12\x17\n" +
-	"\x06inputs\x18\x96\x06 \x01(\bR\x06inputs\x12'\n" +
+	"\x06inputs\x18\x96\x06 \x01(\bR\x06inputs\x12#\n" +
+	"\targuments\x18\x97\x06 \x01(\bB\x04\xa8\xb5\x18\x10R\targuments\x12'\n" +
 	"\x05after\x18\n" +
 	" \x03(\v2\x11.flow.v1.PositionR\x05after\x12\x1c\n" +
 	"\tworkflows\x18\v \x01(\bR\tworkflows\x12$\n" +
@@ -24756,7 +24777,7 @@ const file_messages_api_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12&\n" +
 	"\x05as_of\x18\x04 \x03(\v2\x11.flow.v1.PositionR\x04asOf\x12\x19\n" +
 	"\bat_gates\x18\x05 \x01(\x03R\aatGates\x12\x1b\n" +
-	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\xd1\x03\n" +
+	"\tunder_way\x18\x06 \x01(\x03R\bunderWay\"\xf6\x03\n" +
 	"\x10FindCallsRequest\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x14\n" +
@@ -24769,7 +24790,8 @@ const file_messages_api_proto_rawDesc = "" +
 	"unfinished\x12\x1a\n" +
 	"\btracking\x18\b \x01(\tR\btracking\x12\x12\n" +
 	"\x04rows\x18\t \x01(\x05R\x04rows\x12\x17\n" +
-	"\x06inputs\x18\x96\x06 \x01(\bR\x06inputs\x12\x1d\n" +
+	"\x06inputs\x18\x96\x06 \x01(\bR\x06inputs\x12#\n" +
+	"\targuments\x18\x97\x06 \x01(\bB\x04\xa8\xb5\x18\x10R\targuments\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\n" +
 	" \x01(\tR\tpageToken\x12\x10\n" +

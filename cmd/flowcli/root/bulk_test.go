@@ -34,6 +34,36 @@ func TestCancelByFilter(t *testing.T) {
 	complains(t, s.run("task", "cancel", f.calls[0].Id, "--state", "queued"), 2, "cannot be used together")
 }
 
+func TestCancelByFilterSendsManyCallsInOneRequest(t *testing.T) {
+	f := callsIn(slices.Repeat([]string{"queued"}, 300)...)
+	r := newShell(t, f).run("call", "cancel", "-s", doThis, "--yes")
+	if many, single := requests[*messages.CancelCallsRequest](f), requests[*messages.CancelCallRequest](f); r.code != 0 || strings.Count(r.out, "\n") != 300 || many != 2 || single != 0 {
+		t.Errorf("sent %d requests for many calls and %d for one: %s", many, single, r.err)
+	}
+}
+
+func TestCancelByFilterContinuesAfterARefusal(t *testing.T) {
+	f := callsIn("queued", "queued", "queued")
+	f.protected = f.calls[1].Id
+	r := newShell(t, f).run("call", "cancel", "-s", doThis, "--yes")
+	if r.code != 7 || r.out != f.calls[2].Id+"\n"+f.calls[0].Id+"\n" || f.calls[0].State != "cancelled" {
+		t.Errorf("got %+v", r)
+	}
+}
+
+func TestCallListsFetchOnlyTheArgumentsThatTheyLack(t *testing.T) {
+	for lacking, want := range map[bool]int{false: 0, true: 5} {
+		for _, format := range []string{"jsonl", "json"} {
+			f := callsIn(slices.Repeat([]string{"finished"}, 5)...)
+			f.listsLackArguments = lacking
+			r := newShell(t, f).run("ls", "calls", "-o", format)
+			if got := requests[*messages.GetCallRequest](f); r.code != 0 || strings.Count(r.out, "1.0") < 5 || got != want {
+				t.Errorf("%s: sent %d requests for single calls, want %d: %+v", format, got, want, r)
+			}
+		}
+	}
+}
+
 func TestCancelByFilterSkipsRepeatingReminders(t *testing.T) {
 	f := callsIn("queued", "queued", "queued")
 	for _, call := range f.calls {

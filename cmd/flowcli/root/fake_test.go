@@ -67,8 +67,12 @@ type fake struct {
 	calls   []*messages.CallInfo   // oldest first
 	atGates int64                  // messages at gates
 	onWay   []*messages.CallInfo   // messages between partitions: each is a call after somebody has asked for its run
-	asked   []proto.Message        // the requests that came, in order
-	users   []string               // the user whom each named
+
+	protected          string // the ID of a call that the user may not cancel
+	listsLackArguments bool   // as below level 16
+
+	asked []proto.Message // the requests that came, in order
+	users []string        // the user whom each named
 
 	sources   map[string]string                                      // texts of the functions
 	functions []string                                               // what Inspect finds
@@ -199,6 +203,18 @@ func last[M proto.Message](t *testing.T, f *fake) M {
 	var none M
 	t.Fatalf("nobody sent a %T", none)
 	return none
+}
+
+// requests returns the number of requests of a type.
+func requests[M proto.Message](f *fake) (n int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, m := range f.asked {
+		if _, ok := m.(M); ok {
+			n++
+		}
+	}
+	return n
 }
 
 func (f *fake) find(kind messages.Kind, name string) (*messages.Object, error) {
@@ -580,6 +596,9 @@ func (f *fake) Logs(_ context.Context, r *connect.Request[messages.LogsRequest])
 }
 
 func (f *fake) CancelCall(_ context.Context, r *connect.Request[messages.CancelCallRequest]) (*connect.Response[messages.CallInfo], error) {
+	if r.Msg.Id == f.protected {
+		return nil, errProtected
+	}
 	call, err := f.call(r.Msg.Id)
 	if err != nil {
 		return nil, err
@@ -592,13 +611,37 @@ func (f *fake) CancelCall(_ context.Context, r *connect.Request[messages.CancelC
 	return connect.NewResponse(call), nil
 }
 
+// CancelCalls fails as a whole if the user may not cancel one of the calls.
+func (f *fake) CancelCalls(ctx context.Context, r *connect.Request[messages.CancelCallsRequest]) (*connect.Response[messages.CancelCallsResponse], error) {
+	if slices.Contains(r.Msg.Ids, f.protected) {
+		return nil, errProtected
+	}
+	response := &messages.CancelCallsResponse{}
+	for _, id := range r.Msg.Ids {
+		call, err := f.CancelCall(ctx, connect.NewRequest(&messages.CancelCallRequest{Id: id}))
+		if err != nil {
+			return nil, err
+		}
+		response.Calls = append(response.Calls, &messages.CancelledCall{Id: id, State: call.Msg.State})
+	}
+	return connect.NewResponse(response), nil
+}
+
+var errProtected = messages.Errorf(messages.Denied, "cancel", "call", "the permission CANCEL_TASK is missing")
+
 func (f *fake) ListCalls(_ context.Context, r *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
+	if r.Msg.Arguments && f.listsLackArguments {
+		return nil, messages.Errorf(messages.Conflict, "list", "calls", "upgrade required").WithCode(messages.ErrorCode_UPGRADE_REQUIRED)
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var chosen []*messages.CallInfo
 	for _, c := range slices.Backward(f.calls) {
 		if (!r.Msg.Workflows || c.IsWorkflow) && (!r.Msg.Durable || c.Kind.Durable()) && (r.Msg.Socket == "" || c.Socket == r.Msg.Socket) && (r.Msg.Tracking == "" || c.Tracking == r.Msg.Tracking) &&
 			(!r.Msg.Unfinished || !view.HasEnded(c)) && (len(r.Msg.States) == 0 || slices.Contains(r.Msg.States, c.State)) {
+			if c = proto.CloneOf(c); !r.Msg.Arguments {
+				c.Arguments = nil
+			}
 			chosen = append(chosen, c)
 		}
 	}

@@ -45,7 +45,7 @@ func (s *Service) FindCalls(ctx context.Context, request *connect.Request[messag
 		states = statesWithErrors
 	}
 	query, err := s.callQuery(bounded, op, &messages.ListCallsRequest{Socket: m.Socket, States: states, Unfinished: m.Unfinished, Tracking: m.Tracking, Since: m.Since,
-		Tags: m.Tags, SkipProtected: m.SkipProtected, NoSteps: m.NoSteps, Inputs: m.Inputs})
+		Tags: m.Tags, SkipProtected: m.SkipProtected, NoSteps: m.NoSteps, Inputs: m.Inputs, Arguments: m.Arguments})
 	if err != nil {
 		return nil, err
 	}

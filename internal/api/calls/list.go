@@ -120,7 +120,7 @@ func (s *Service) InRun(ctx context.Context, run string, sight *messages.Sight) 
 // pageOf reads how many rows are wanted, and how many to pass over before.
 func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error) {
 	most := int32(messages.MaxPageRows)
-	if m.Results {
+	if m.Results || m.Arguments {
 		most = MaxResultRows
 	}
 	if rows, err = rpc.Rows(op, "calls", m.Rows, callRows, most); err != nil {
@@ -144,7 +144,7 @@ func pageOf(op string, m *messages.ListCallsRequest) (rows, skip int, err error)
 // rest checked.
 func (s *Service) callQuery(ctx context.Context, op string, m *messages.ListCallsRequest) (*messages.ListCallsRequest, error) {
 	query := &messages.ListCallsRequest{States: m.States, Unfinished: m.Unfinished, Ascend: m.Ascend, Tracking: m.Tracking, Since: m.Since, Until: m.Until, NoTotal: m.NoTotal, Name: m.Name,
-		NoSteps: m.NoSteps, Roots: m.Roots, Inputs: m.Inputs, SkipProtected: m.SkipProtected, DurableSteps: m.DurableSteps}
+		NoSteps: m.NoSteps, Roots: m.Roots, Inputs: m.Inputs, Arguments: m.Arguments, SkipProtected: m.SkipProtected, DurableSteps: m.DurableSteps}
 	for _, word := range m.States {
 		if _, ok := stateOf(word); !ok {
 			return nil, messages.Errorf(messages.Invalid, op, "calls", "unknown state %q", word).

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api/apitest"
 	"github.com/elasticcode/flow/messages"
@@ -149,5 +150,38 @@ func TestCallsAreChosenBySocketStateAndRun(t *testing.T) {
 		if status, _, text := s.Post("Tasks/ListCalls", request); status < 400 || !strings.Contains(text, says) {
 			t.Errorf("%s: %d %s; want %q", request, status, text, says)
 		}
+	}
+}
+
+func TestListsIncludeSmallArguments(t *testing.T) {
+	s := apitest.Serve(t)
+	s.Quickstart(0)
+	included := map[string]bool{}
+	for size, want := range map[int]bool{100: true, 16 << 10: true, 16<<10 + 1: false, 1 << 20: false} {
+		sent, err := s.Tasks.Submit(s.Within(), connect.NewRequest(&messages.RunRequest{Socket: "sample.do_something", Data: new(apitest.LargeJSON(size))}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		included[sent.Msg.Id] = want
+	}
+	found, err := s.Tasks.FindCalls(s.Within(), connect.NewRequest(&messages.FindCallsRequest{Text: "do_something", Arguments: true}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	calls := append(list(s, &messages.ListCallsRequest{Arguments: true}).Calls, found.Msg.Calls...)
+	if len(calls) != 2*len(included) {
+		t.Fatalf("got %d calls", len(calls))
+	}
+	for _, call := range calls {
+		whole, err := s.Tasks.GetCall(s.Within(), connect.NewRequest(&messages.GetCallRequest{Id: call.Id, Arguments: included[call.Id]}))
+		if err != nil || !proto.Equal(call.Arguments, whole.Msg.Arguments) {
+			t.Errorf("the list has %d bytes of arguments, and GetCall %d: %v", proto.Size(call.Arguments), proto.Size(whole.Msg.Arguments), err)
+		}
+	}
+	if slices.ContainsFunc(list(s, &messages.ListCallsRequest{}).Calls, func(call *messages.CallInfo) bool { return call.Arguments != nil }) {
+		t.Error("a list has arguments that were not requested")
+	}
+	if _, err := s.Tasks.ListCalls(s.Within(), connect.NewRequest(&messages.ListCallsRequest{Arguments: true, Rows: 101})); connect.CodeOf(err) != connect.CodeInvalidArgument {
+		t.Errorf("101 rows with arguments: %v", err)
 	}
 }

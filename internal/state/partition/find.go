@@ -45,6 +45,9 @@ func FindCalls(view kv.View, q *messages.FindQuery, cursor []byte, now int64) *m
 			call.FillInput(l.view, rec)
 		}
 		call.Fill(l.view, rec)
+		if q.List.Arguments {
+			call.FillSmallArguments(l.view, rec)
+		}
 		page.Calls = append(page.Calls, rec.Call)
 		return len(page.Calls) < rows
 	})

@@ -75,6 +75,9 @@ func listCalls(l *listing, q *messages.ListCallsRequest, cursor []byte, skip int
 		if q.Inputs {
 			call.FillInput(view, rec)
 		}
+		if q.Arguments {
+			call.FillSmallArguments(view, rec)
+		}
 		if q.Results {
 			call.Fill(view, rec)
 		}

@@ -69,6 +69,9 @@ func listAwaiting(view kv.View, q *messages.ListCallsRequest, cursor []byte, ski
 		if q.Inputs {
 			call.FillInput(view, rec)
 		}
+		if q.Arguments {
+			call.FillSmallArguments(view, rec)
+		}
 		page.Calls = append(page.Calls, rec.Call)
 	}
 	return page

@@ -501,6 +501,7 @@ export interface ListCallsRequest {
   pageToken?: string;
   results?: boolean;
   inputs?: boolean;
+  arguments?: boolean;
   after?: Position[];
   workflows?: boolean;
   sight?: Sight;
@@ -547,6 +548,7 @@ export interface FindCallsRequest {
   tracking?: string;
   rows?: number;
   inputs?: boolean;
+  arguments?: boolean;
   pageToken?: string;
   key?: string;
   row?: OutboxRow;

@@ -138,9 +138,12 @@ func ForEachConcurrently(calls []*messages.CallInfo, do func(i int) error) error
 	return first
 }
 
-// withArguments fetches the arguments of calls, which lists omit.
+// withArguments fetches the arguments that a list has omitted.
 func withArguments(ctx context.Context, net *client.Client, calls []*messages.CallInfo) error {
 	return ForEachConcurrently(calls, func(i int) error {
+		if calls[i].Arguments != nil {
+			return nil
+		}
 		call, err := net.GetCall(ctx, calls[i].Id, true)
 		switch {
 		case errors.Is(err, messages.NotFound) || errors.Is(err, messages.Gone): // deleted since it was listed

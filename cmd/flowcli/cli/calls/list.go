@@ -125,6 +125,7 @@ func findCalls(ctx context.Context, c *cli.CLI, net *client.Client, f *ListFlags
 		return found, err
 	}
 	request.Ascend, request.Rows, request.Page, request.Results = f.Ascend, int32(f.Rows), int32(f.Page), c.Structured()
+	request.Arguments = request.Results
 	var found *messages.ListCallsResponse
 	err = withoutSteps(request, func() (err error) {
 		found, err = net.ListCalls(ctx, request.ListCallsRequest)
@@ -139,16 +140,18 @@ func findCalls(ctx context.Context, c *cli.CLI, net *client.Client, f *ListFlags
 }
 
 // withoutSteps runs list so that it omits the steps of durable functions, as the SQL table call does. A
-// search, a run and the stalled calls keep their steps, and so does a network below level 16.
+// search, a run and the stalled calls keep their steps. So does a network below level 16, whose lists also
+// lack arguments.
 func withoutSteps(q *Query, list func() error) error {
 	if q.Search == nil && q.Socket+q.Tracking == "" && !q.Stalled && !q.Workflows {
 		q.DurableSteps = new(false)
-		if err := list(); messages.CodeOf(err) != messages.ErrorCode_UPGRADE_REQUIRED {
-			return err
-		}
-		q.DurableSteps = nil
 	}
-	return list()
+	err := list()
+	if messages.CodeOf(err) == messages.ErrorCode_UPGRADE_REQUIRED && (q.DurableSteps != nil || q.Arguments) {
+		q.DurableSteps, q.Arguments = nil, false
+		err = list()
+	}
+	return err
 }
 
 // chosen is the filter alone: -t and -tk may only ask for a column.
@@ -171,7 +174,7 @@ func allCalls(ctx context.Context, c *cli.CLI, net *client.Client, f *ListFlags)
 	}
 	request.Ascend, request.Workflows = f.Ascend, f.Workflows
 	if c.Structured() {
-		request.Rows, request.Results = cli.MaxResultRows, true
+		request.Rows, request.Results, request.Arguments = cli.MaxResultRows, true, true
 	}
 	written := false
 	write := func(calls []*messages.CallInfo) error {

@@ -67,9 +67,14 @@ func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Q
 	}
 	list, looked := wanted.ListCallsRequest, int64(0)
 	request := &messages.FindCallsRequest{Text: wanted.Search.text, Type: wanted.Search.kind, Until: wanted.Search.until.Micros(), Since: list.Since,
-		Socket: list.Socket, States: list.States, Unfinished: list.Unfinished, Tracking: list.Tracking, Rows: searchRows}
+		Socket: list.Socket, States: list.States, Unfinished: list.Unfinished, Tracking: list.Tracking, Rows: searchRows,
+		Arguments: list.Arguments || len(filters) > 0}
 	for {
 		page, err := wanted.find(ctx, net, request)
+		if request.Arguments && messages.CodeOf(err) == messages.ErrorCode_UPGRADE_REQUIRED {
+			request.Arguments = false
+			continue
+		}
 		if err != nil {
 			return err
 		}

@@ -54,6 +54,7 @@ var (
 	GetRecordedProcessor = unary(messagesconnect.RecordingsClient.GetProcessor)
 	GetRecording         = unary(messagesconnect.RecordingsClient.Get)
 
+	CancelCalls   = unary(messagesconnect.TasksClient.CancelCalls)
 	Erase         = unary(messagesconnect.TasksClient.Erase)
 	ListErasures  = unary(messagesconnect.TasksClient.ListErasures)
 	Logs          = unary(messagesconnect.TasksClient.Logs)

@@ -3,6 +3,7 @@ package call
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/proto"
@@ -10,6 +11,7 @@ import (
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
 )
@@ -98,20 +100,27 @@ func cancelMany(c *cli.CLI, cmd *cobra.Command, net *client.Client, wanted *call
 	err = calls.ForEachMatch(ctx, c, net, wanted, func(listed []*messages.CallInfo) error {
 		repeats := make([]bool, len(listed))
 		err := calls.ForEachConcurrently(listed, func(i int) (err error) {
-			if view.HasEnded(listed[i]) {
-				return nil
-			}
-			if repeats[i], err = isRepeatingReminder(ctx, net, listed[i]); err == nil && !repeats[i] {
-				listed[i], err = canceller(net, force)(ctx, listed[i].Id, reason)
+			if !view.HasEnded(listed[i]) {
+				repeats[i], err = isRepeatingReminder(ctx, net, listed[i])
 			}
 			return err
 		})
+		if err != nil {
+			return err
+		}
+		var open []*messages.CallInfo
+		for i, call := range listed {
+			if !view.HasEnded(call) && !repeats[i] {
+				open = append(open, call)
+			}
+		}
+		err = cancelAll(ctx, net, open, reason, force)
 		for i, call := range listed {
 			if repeats[i] {
 				reminders++
 				continue
 			}
-			if call == nil || view.CallState(call) != "cancelled" && (view.HasEnded(call) || !call.Kind.Durable()) { // a durable call compensates first
+			if call.State == "" || view.CallState(call) != "cancelled" && (view.HasEnded(call) || !call.Kind.Durable()) { // a durable call compensates first
 				others++
 				continue
 			}
@@ -125,6 +134,29 @@ func cancelMany(c *cli.CLI, cmd *cobra.Command, net *client.Client, wanted *call
 		c.Notef("skipped %s; to end one, cancel it by the ID that `flowcli actor show` lists", view.Counted(reminders, "repeating reminder"))
 	}
 	return err
+}
+
+// cancelAll cancels calls, and updates their states. The state of a call that it could not cancel is empty.
+func cancelAll(ctx context.Context, net *client.Client, open []*messages.CallInfo, reason string, force bool) error {
+	for some := range slices.Chunk(open, messages.MaxDead) {
+		request := &messages.CancelCallsRequest{Reason: reason, Force: force}
+		for _, call := range some {
+			request.Ids, call.State = append(request.Ids, call.Id), ""
+		}
+		response, _ := rpc.CancelCalls(ctx, net, request) // one call that the user may not cancel fails the whole request
+		for i, outcome := range response.GetCalls() {
+			some[i].State = outcome.State
+		}
+	}
+	// The remaining calls get their own retries and errors.
+	return calls.ForEachConcurrently(open, func(i int) error {
+		if open[i].State != "" {
+			return nil
+		}
+		call, err := canceller(net, force)(ctx, open[i].Id, reason)
+		open[i].State = call.GetState()
+		return err
+	})
 }
 
 // noteNoMatches reports that nothing was cancelled, and explains why if a list would show some calls.

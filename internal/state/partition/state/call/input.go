@@ -11,6 +11,9 @@ import (
 // maxInput limits the preview of a call's arguments, in bytes.
 const maxInput = 200
 
+// maxListedArguments limits the arguments that a list includes for one call, in bytes.
+const maxListedArguments = 16 << 10
+
 // FillInput sets Input to the start of a call's arguments, as they would be written in a function call.
 func FillInput(view kv.View, r *Record) {
 	var text strings.Builder
@@ -39,5 +42,19 @@ func FillInput(view kv.View, r *Record) {
 	}
 	if r.Input = strings.ToValidUTF8(Cut(text.String(), maxInput), ""); text.Len() > maxInput {
 		r.Input += "…"
+	}
+}
+
+// FillSmallArguments sets Arguments, unless they are too large for a list.
+func FillSmallArguments(view kv.View, r *Record) {
+	given, size := Arguments(view, r), 0
+	for _, value := range given.Places() {
+		if _, large := messages.ReadReference(*value); large {
+			return
+		}
+		size += len(*value)
+	}
+	if size <= maxListedArguments {
+		r.Arguments = given
 	}
 }
