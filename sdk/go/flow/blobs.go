@@ -204,12 +204,13 @@ func (noBlobs) open(h handle) (io.ReadCloser, error) {
 }
 
 // storeBlobs replaces the local files and the large data in a value with stored blobs.
-func storeBlobs(blobs blobStore, text []byte) ([]byte, error) {
+func storeBlobs(blobs blobStore, text []byte, large largeData) ([]byte, error) {
 	inline := 0
 	return rewriteHandles(text, func(h *handle) (err error) {
-		if data, ok := h.data(); ok && len(data) <= min(maxInline, maxInlineTotal-inline) {
+		if data, ok := large.dataOf(*h); ok && len(data) <= min(maxInline, maxInlineTotal-inline) {
 			inline += len(data)
 		} else if ok {
+			h.Size = int64(len(data))
 			h.URL, err = blobs.store(io.NewSectionReader(bytes.NewReader(data), 0, int64(len(data))))
 		} else if path, ok := h.path(); ok {
 			err = h.storeFile(blobs, path)
@@ -236,12 +237,7 @@ func loadBlobs(blobs blobStore, text []byte, alsoNamed bool) ([]byte, error) {
 		if !storedURL.MatchString(h.URL) || h.Name != "" && !alsoNamed {
 			return nil
 		}
-		r, err := blobs.open(*h)
-		if err != nil {
-			return err
-		}
-		defer r.Close()
-		data, err := io.ReadAll(r)
+		data, err := readBlob(blobs, *h)
 		h.setData(data)
 		return err
 	})

@@ -91,7 +91,7 @@ func (s *state) changed(blobs blobStore) (raw, error) {
 	if s.stored != nil && s.loaded != nil {
 		text = keepUndeclared(reflect.TypeOf(s.value).Elem(), s.stored, s.loaded, text)
 	}
-	if text, err = storeBlobs(blobs, text); err == nil && len(text) > maxStored {
+	if text, err = storeBlobs(blobs, text, nil); err == nil && len(text) > maxStored {
 		err = rejectf(ErrBadResult, "the actor's state is too large: %d bytes of JSON (limit %d); move its largest collection to a flow.StoredMap", len(text), maxStored)
 	}
 	return text, err

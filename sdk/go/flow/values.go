@@ -78,14 +78,15 @@ func encodeFor(by reader, blobs blobStore, what string, v any, limit int) (raw, 
 	if err := checkExported(what, reflect.TypeOf(v)); err != nil {
 		return nil, err
 	}
-	text, err := marshal(v)
+	var large largeData
+	text, err := large.marshal(v)
 	if err != nil {
 		return nil, rejectf(ErrBadResult, "cannot encode %s: %v", what, err)
 	}
 	if err := checkValue(blobs, by, what, v, text); err != nil {
 		return nil, err
 	}
-	if text, err = storeBlobs(blobs, text); err != nil {
+	if text, err = storeBlobs(blobs, text, large); err != nil {
 		return nil, err
 	}
 	if len(text) > limit {
@@ -99,9 +100,15 @@ func decode(blobs blobStore, what string, text []byte, v any) (err error) {
 	if len(text) == 0 {
 		return nil
 	}
-	// Bytes cannot read a stored blob by itself. Named blobs are usually meant for a File, so they are
-	// loaded only if the unnamed ones were not enough.
-	err = unmarshal(text, v)
+	// Bytes cannot read a stored blob by itself.
+	if err = unmarshal(text, v); errors.Is(err, errStoredBlob) {
+		var readErr error
+		if err, readErr = unmarshalStored(blobs, text, v); readErr != nil {
+			return readErr
+		}
+	}
+	// Within a type's own JSON methods, it needs its data in the text. Named blobs are usually meant for a
+	// File, so they are loaded only if the unnamed ones were not enough.
 	for round := 0; round < 2 && errors.Is(err, errStoredBlob); round++ {
 		if text, err = loadBlobs(blobs, text, round > 0); err != nil {
 			return err

@@ -97,6 +97,7 @@ func inherits(t, methods reflect.Type) bool {
 type route struct {
 	codec            *Codec
 	encodes, decodes bool // a codec may apply to the value or to one of its parts
+	binary           bool // see reachesBinary
 
 	// The remaining fields describe a struct.
 	fields  []field
@@ -109,7 +110,7 @@ func routeOf(t reflect.Type) *route {
 		return r.(*route)
 	}
 	r := &route{codec: codecOf(t), encodes: reachesCodec(t, true, map[reflect.Type]bool{}), decodes: reachesCodec(t, false, map[reflect.Type]bool{})}
-	if t.Kind() == reflect.Struct && r.codec == nil {
+	if r.binary = reachesBinary(t, map[reflect.Type]bool{}); t.Kind() == reflect.Struct && r.codec == nil {
 		r.addFields(t)
 	}
 	routes.Store(t, r)

@@ -11,9 +11,7 @@ import (
 // Unmarshal is json.Unmarshal with the registered codecs. A number in an interface is a json.Number.
 func Unmarshal(text []byte, v any) error {
 	if codecs.Load() != nil {
-		if pointer := reflect.ValueOf(v); pointer.Kind() == reflect.Pointer && !pointer.IsNil() {
-			return decode(bytes.TrimSpace(text), pointer.Elem())
-		}
+		return UnmarshalBinary(text, v, nil)
 	}
 	return unmarshalPlain(text, v)
 }
@@ -30,9 +28,11 @@ func unmarshalPlain(text []byte, v any) error {
 	return d.Decode(v)
 }
 
-func decode(text []byte, v reflect.Value) error {
+func (h decodeHook) decode(text []byte, v reflect.Value) error {
 	switch r := routeOf(v.Type()); {
-	case !r.decodes && v.CanInterface():
+	case h != nil && isBinary(v.Type()) && v.CanInterface():
+		return h(text, v.Addr().Interface())
+	case !r.decodes && (h == nil || !r.binary) && v.CanInterface():
 		return unmarshalPlain(text, v.Addr().Interface())
 	case string(text) == "null":
 		if isNullable(v.Type()) && v.CanSet() {
@@ -42,16 +42,16 @@ func decode(text []byte, v reflect.Value) error {
 	case r.codec != nil:
 		return r.codec.Unmarshal(bytes.Clone(text), v.Addr().Interface()) // it may keep or change its argument
 	case v.Kind() == reflect.Struct:
-		return r.decodeStruct(text, v)
+		return h.decodeStruct(r, text, v)
 	case v.Kind() == reflect.Map:
-		return decodeMap(text, v)
+		return h.decodeMap(text, v)
 	case v.Kind() == reflect.Pointer:
 		if err := allocate(v); err != nil {
 			return err
 		}
-		return decode(text, v.Elem())
+		return h.decode(text, v.Elem())
 	}
-	return decodeList(text, v)
+	return h.decodeList(text, v)
 }
 
 // allocate sets v to a new value if it is a nil pointer.
@@ -76,7 +76,7 @@ func split(text []byte, t, container reflect.Type) (reflect.Value, error) {
 	return parts.Elem(), err
 }
 
-func decodeList(text []byte, v reflect.Value) error {
+func (h decodeHook) decodeList(text []byte, v reflect.Value) error {
 	elements, err := split(text, v.Type(), reflect.SliceOf(rawType))
 	if err != nil {
 		return err
@@ -85,14 +85,14 @@ func decodeList(text []byte, v reflect.Value) error {
 		v.Set(reflect.MakeSlice(v.Type(), elements.Len(), elements.Len()))
 	}
 	for i := range min(v.Len(), elements.Len()) {
-		if err := decode(elements.Index(i).Bytes(), v.Index(i)); err != nil {
+		if err := h.decode(elements.Index(i).Bytes(), v.Index(i)); err != nil {
 			return fmt.Errorf("element %d: %w", i, err)
 		}
 	}
 	return nil
 }
 
-func decodeMap(text []byte, v reflect.Value) error {
+func (h decodeHook) decodeMap(text []byte, v reflect.Value) error {
 	members, err := split(text, v.Type(), reflect.MapOf(v.Type().Key(), rawType))
 	if err != nil {
 		return err
@@ -103,7 +103,7 @@ func decodeMap(text []byte, v reflect.Value) error {
 	for key, member := range members.Seq2() {
 		value := reflect.New(v.Type().Elem()).Elem()
 		// The order of a map is random, but a replay must get the same error.
-		if failure := decode(member.Bytes(), value); failure != nil && (err == nil || failure.Error() < err.Error()) {
+		if failure := h.decode(member.Bytes(), value); failure != nil && (err == nil || failure.Error() < err.Error()) {
 			err = failure
 		}
 		v.SetMapIndex(key, value)
@@ -111,7 +111,7 @@ func decodeMap(text []byte, v reflect.Value) error {
 	return err
 }
 
-func (r *route) decodeStruct(text []byte, v reflect.Value) error {
+func (h decodeHook) decodeStruct(r *route, text []byte, v reflect.Value) error {
 	if r.err != nil {
 		return r.err
 	}
@@ -121,7 +121,7 @@ func (r *route) decodeStruct(text []byte, v reflect.Value) error {
 	}
 	for i, f := range r.fields {
 		if member := members.Field(i).Bytes(); member != nil {
-			if err := f.decode(member, v); err != nil {
+			if err := h.decodeField(f, member, v); err != nil {
 				return fmt.Errorf("%s: %w", f.name, err)
 			}
 		}
@@ -129,8 +129,8 @@ func (r *route) decodeStruct(text []byte, v reflect.Value) error {
 	return nil
 }
 
-// decode sets the field in the struct v.
-func (f field) decode(text []byte, v reflect.Value) error {
+// decodeField sets a field in the struct v.
+func (h decodeHook) decodeField(f field, text []byte, v reflect.Value) error {
 	for _, i := range f.index {
 		if err := allocate(v); err != nil {
 			return err
@@ -138,7 +138,7 @@ func (f field) decode(text []byte, v reflect.Value) error {
 		v = reflect.Indirect(v).Field(i)
 	}
 	if !f.quoted || routeOf(f.t).decodes {
-		return decode(text, v)
+		return h.decode(text, v)
 	}
 	holder := quotedCopy(v)
 	err := unmarshalPlain(fmt.Appendf(nil, `{"V":%s}`, text), holder.Addr().Interface())

@@ -18,7 +18,7 @@ func Remarshal(v any, earlier []byte) ([]byte, error) {
 	if codecs.Load() == nil || v == nil {
 		return marshalPlain(v, earlier)
 	}
-	return encode(reflect.ValueOf(v), 0)
+	return encodeHook(nil).encode(reflect.ValueOf(v), 0)
 }
 
 // MarshalPlain is json.Marshal without the escapes for HTML.
@@ -44,9 +44,11 @@ func (w *lineWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func encode(v reflect.Value, depth int) (json.RawMessage, error) {
+func (h encodeHook) encode(v reflect.Value, depth int) (json.RawMessage, error) {
 	switch r, kind := routeOf(v.Type()), v.Kind(); {
-	case !r.encodes && v.CanInterface(): // reflect can read an unexported embedded struct only by its fields
+	case h != nil && isBinary(v.Type()) && v.CanInterface():
+		return h(addressOf(v).Interface())
+	case !r.encodes && (h == nil || !r.binary) && v.CanInterface(): // reflect can read an unexported embedded struct only by its fields
 		if v.CanAddr() {
 			v = v.Addr()
 		}
@@ -56,15 +58,15 @@ func encode(v reflect.Value, depth int) (json.RawMessage, error) {
 	case r.codec != nil:
 		return r.codec.encode(v)
 	case kind == reflect.Struct:
-		return r.encodeStruct(v, depth+1)
+		return h.encodeStruct(r, v, depth+1)
 	case kind != reflect.Array && v.IsNil():
 		return json.RawMessage("null"), nil
 	case kind == reflect.Pointer, kind == reflect.Interface:
-		return encode(v.Elem(), depth+1)
+		return h.encode(v.Elem(), depth+1)
 	case kind == reflect.Map:
-		return encodeMap(v, depth+1)
+		return h.encodeMap(v, depth+1)
 	}
-	return encodeList(v, depth+1)
+	return h.encodeList(v, depth+1)
 }
 
 // encode removes white space, which protojson varies between builds.
@@ -90,10 +92,10 @@ func addressOf(v reflect.Value) reflect.Value {
 	return copied
 }
 
-func encodeList(v reflect.Value, depth int) (json.RawMessage, error) {
+func (h encodeHook) encodeList(v reflect.Value, depth int) (json.RawMessage, error) {
 	list := []byte("[")
 	for i := range v.Len() {
-		text, err := encode(v.Index(i), depth)
+		text, err := h.encode(v.Index(i), depth)
 		if err != nil {
 			return nil, err
 		}
@@ -102,10 +104,10 @@ func encodeList(v reflect.Value, depth int) (json.RawMessage, error) {
 	return append(bytes.TrimSuffix(list, []byte(",")), ']'), nil
 }
 
-func encodeMap(v reflect.Value, depth int) (json.RawMessage, error) {
+func (h encodeHook) encodeMap(v reflect.Value, depth int) (json.RawMessage, error) {
 	members := reflect.MakeMapWithSize(reflect.MapOf(v.Type().Key(), rawType), v.Len())
 	for key, value := range v.Seq2() {
-		text, err := encode(value, depth)
+		text, err := h.encode(value, depth)
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +116,7 @@ func encodeMap(v reflect.Value, depth int) (json.RawMessage, error) {
 	return MarshalPlain(members.Interface())
 }
 
-func (r *route) encodeStruct(v reflect.Value, depth int) (json.RawMessage, error) {
+func (h encodeHook) encodeStruct(r *route, v reflect.Value, depth int) (json.RawMessage, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
@@ -124,7 +126,7 @@ func (r *route) encodeStruct(v reflect.Value, depth int) (json.RawMessage, error
 		if absent != nil || f.omitEmpty && isOmittedAsEmpty(part) || f.omitZero && isOmittedAsZero(part) {
 			continue
 		}
-		text, err := f.encode(part, depth)
+		text, err := h.encodeField(f, part, depth)
 		if err != nil {
 			return nil, err
 		}
@@ -133,9 +135,9 @@ func (r *route) encodeStruct(v reflect.Value, depth int) (json.RawMessage, error
 	return MarshalPlain(members.Interface())
 }
 
-func (f field) encode(v reflect.Value, depth int) (json.RawMessage, error) {
+func (h encodeHook) encodeField(f field, v reflect.Value, depth int) (json.RawMessage, error) {
 	if !f.quoted || routeOf(f.t).encodes {
-		return encode(v, depth)
+		return h.encode(v, depth)
 	}
 	text, err := MarshalPlain(quotedCopy(v).Addr().Interface())
 	if err != nil {
