@@ -101,6 +101,13 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 		return info, err
 	}
 	request.Fields["socket"] = t.socket
+	size := 0
+	for _, argument := range arguments {
+		size += len(argument)
+	}
+	if !request.Polls && t.actorID == nil && size <= api.MaxGrouped { // an actor in a lost shard would delay the others
+		request.Socket = t.socket
+	}
 	if request.Method != api.ReadMethod {
 		request.HasNewKey, o.key = o.key == "", cmp.Or(o.key, api.NewKey())
 	}

@@ -13,7 +13,8 @@ func (s Socket[In, Out]) Run(ctx context.Context, c *Client, in In, options ...O
 	return run[Out](ctx, c, newTarget(string(s), nil, in), options)
 }
 
-// Enqueue sends a call, and returns once the network has stored it.
+// Enqueue sends a call, and returns once the network has stored it. Concurrent calls can share a request,
+// so use goroutines to send many.
 func (s Socket[In, Out]) Enqueue(ctx context.Context, c *Client, in In, options ...Option) (*Call[Out], error) {
 	return enqueue[Out](ctx, c, newTarget(string(s), nil, in), options)
 }

@@ -47,6 +47,7 @@ type Transport struct {
 
 	preferred atomic.Int64 // the index of the endpoint to try first
 	warned    atomic.Int64 // when Warn last logged, in Unix nanoseconds
+	groups    groups
 	mu        sync.Mutex
 	endpoints []endpoint
 }
@@ -99,6 +100,7 @@ type Request struct {
 	Fields map[string]any
 	Parent string // the ID of the call whose function sends the request
 	Polls  bool   // the node waits before it responds
+	Socket string // is set if Tasks/Submit may be combined with others to that socket
 
 	WaitsForRoom bool // it is retried while its actor is full
 	HasNewKey    bool // the field id comes from NewKey, so Post may replace it to avoid a shard without a quorum
@@ -124,6 +126,14 @@ type Direct interface {
 // Post sends a request, and decodes its response. If the response has a method Valid, that method
 // keeps a proxy's own page from counting as success.
 func (t *Transport) Post(ctx context.Context, r Request, response any) error {
+	// A parent needs its own header, and a program's transport may need each caller's context.
+	if call, ok := response.(CallResponse); ok && r.Socket != "" && r.Parent == "" && t.Config.Transport == nil {
+		return t.postGrouped(ctx, r, call)
+	}
+	return t.postAlone(ctx, r, response)
+}
+
+func (t *Transport) postAlone(ctx context.Context, r Request, response any) error {
 	wait, newKeys := pollTimeout, 0
 	return t.retry(ctx, func(e endpoint) error {
 		limit := responseTimeout
