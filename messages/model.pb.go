@@ -957,8 +957,8 @@ type Processor struct {
 	Concurrency int32 `protobuf:"varint,8,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
 	// If true, Flow scales the number of slots with the load, up to `concurrency`. An update that
 	// sets `concurrency` turns autoscaling off, unless it also sets this field. If you create a
-	// processor without `concurrency`, autoscaling is on in the cases that the default of that
-	// field lists.
+	// processor without `concurrency`, autoscaling is on by default with actors, durable
+	// functions, limits per key, the project setting `concurrency`, shards or external nodes.
 	Auto bool `protobuf:"varint,180,opt,name=auto,proto3" json:"auto,omitempty"`
 	// With `auto`, the number of slots that the processor currently requests.
 	Target int32 `protobuf:"varint,181,opt,name=target,proto3" json:"target,omitempty"`
