@@ -33,6 +33,9 @@ def revoke(prefix: str, task_id: str, terminate: bool) -> None:
         _send(prefix, call, "remember-", {"skip": True}, [_messages.tag(_REVOKED_TAG, task_id)])
     for call in cancelled:
         _send_revoked(prefix, call, terminate)
+    for call in response.get("calls", ()):
+        if "error" in call and call["error"].get("kind") != "NOT_FOUND":  # retention drops only completed calls
+            raise _client.item_error(network, call["error"])
 
 
 def is_published(task_id: str) -> bool:

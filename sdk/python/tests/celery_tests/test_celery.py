@@ -577,6 +577,13 @@ class Control(unittest.TestCase):
             network().ask.return_value = {"asOf": [{"group": 1, "index": "7"}, {"group": 2}]}
             self.assertRaisesRegex(Unreachable, "partition 2 has no quorum", _cancellation.purge, "mail.shop.add")
 
+    def test_revoke_fails_if_a_call_may_still_run(self):
+        with mock.patch.object(_client, "current") as network:
+            network().ask.side_effect = [{"calls": [{"id": "a", "error": {"kind": "UNAVAILABLE", "reason": "no leader"}}]}, {}]
+            self.assertRaisesRegex(Unreachable, "no leader", _cancellation.revoke, "", "id", False)
+            network().ask.side_effect = [{"calls": [{"id": "a", "error": {"kind": "NOT_FOUND"}}]}, {}]
+            _cancellation.revoke("", "id", False)
+
     def test_a_task_can_revoke_an_unpublished_one(self):
         later = str(uuid.uuid4())
         shop.revokes.delay(later).get(TIMEOUT)
