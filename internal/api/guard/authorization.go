@@ -84,14 +84,13 @@ func (g *Guard) checkAnyName(ctx context.Context, who *identity, need access.Nee
 		return nil
 	}
 	if right == access.RunTask && who.TokenHasSomewhere(right) {
-		runsOwn := false // owners and the accounts of processors run sockets without a grant
-		err := g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
+		// Owners and the accounts of processors run sockets without a grant.
+		runsOwn, err := perIdentity(ctx, g, who, func(r *reading) *cache[identityAt, *bool] { return &r.runsAny }, func(view kv.View) *bool {
 			mayRun := func(o *messages.Object) bool { return who.mayOn(view, o, right) }
 			found, _ := model.ListSeen(view, messages.Kind_KIND_SOCKET, model.Filter{}, mayRun, "", 1)
-			runsOwn = len(found) > 0
-			return nil
+			return new(len(found) > 0)
 		})
-		if err != nil || runsOwn {
+		if err != nil || *runsOwn {
 			return err
 		}
 	}

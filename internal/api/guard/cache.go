@@ -2,6 +2,7 @@ package guard
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -11,8 +12,11 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
-// maxCached limits the entries of a cache.
-const maxCached = 16 << 10
+// Limits of the entries of a cache.
+const (
+	maxCached     = 16 << 10
+	maxIdentities = 256 // an entry can list every socket
+)
 
 // A cache belongs to one reading. A change of the model discards the reading before that change is
 // acknowledged, so a cache never delays a revocation. Get the reading before viewing the model.
@@ -28,10 +32,13 @@ func (c *cache[K, V]) get(key K) V {
 	return c.values[key]
 }
 
-func (c *cache[K, V]) set(key K, value V) {
+func (c *cache[K, V]) set(key K, value V) { c.setWithin(maxCached, key, value) }
+
+// setWithin empties the cache first if it has reached a limit.
+func (c *cache[K, V]) setWithin(limit int, key K, value V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.values == nil || len(c.values) >= maxCached {
+	if c.values == nil || len(c.values) >= limit {
 		c.values = map[K]V{}
 	}
 	c.values[key] = value
@@ -65,6 +72,44 @@ func (g *Guard) mayRunCached(ctx context.Context, who *identity, need access.Nee
 	}
 	ok, _ := who.may(access.RunTask, s, need.Own)
 	return ok && s.there
+}
+
+// identityAt identifies an identity's permissions and one state of the model.
+type identityAt struct {
+	permissions string
+	index       uint64
+}
+
+// permissionsKey returns a text with everything in an identity that its permissions on an object depend on.
+func (who *identity) permissionsKey() string {
+	if who == nil {
+		return ""
+	}
+	var bound binding
+	if who.bound != nil {
+		bound = *who.bound
+	}
+	runsAs := bound.runsAs
+	bound.runsAs = nil // it would be printed as an address
+	return fmt.Sprintf("%#v %d %#v %s", who.User, who.since, bound, runsAs.permissionsKey())
+}
+
+// perIdentity returns what compute derives from the model and an identity's permissions, and caches it until either
+// changes. The caller must not modify the result.
+func perIdentity[V any](ctx context.Context, g *Guard, who *identity, in func(*reading) *cache[identityAt, *V], compute func(kv.View) *V) (value *V, err error) {
+	r := g.unchanged()
+	if r == nil {
+		r = new(reading)
+	}
+	err = g.config.Model.View(ctx, func(view kv.View, index uint64) error {
+		key := identityAt{who.permissionsKey(), index}
+		if value = in(r).get(key); value == nil {
+			value = compute(view)
+			in(r).setWithin(maxIdentities, key, value)
+		}
+		return nil
+	})
+	return value, err
 }
 
 type workerKey struct {

@@ -1,7 +1,10 @@
 package guard
 
 import (
+	"context"
 	"errors"
+	"iter"
+	"math"
 	"testing"
 
 	"github.com/elasticcode/flow/internal/state/access"
@@ -44,6 +47,71 @@ func TestTheCacheDecidesOnlyWhetherASocketMayRun(t *testing.T) {
 			t.Errorf("%+v: got %v", c, err)
 		}
 	}
+}
+
+// steppedModel has an index, and can change before it reports a change.
+type steppedModel struct {
+	*cartModel
+	step  uint64
+	scans int
+}
+
+func (m *steppedModel) View(_ context.Context, read func(kv.View, uint64) error) error {
+	return read(scanCounter{m.state, &m.scans}, m.step)
+}
+
+type scanCounter struct {
+	kv.View
+	scans *int
+}
+
+func (v scanCounter) Scan(from, to []byte) iter.Seq2[[]byte, []byte] {
+	*v.scans++
+	return v.View.Scan(from, to)
+}
+
+func TestCachedSocketsFollowTheIdentityAndTheModel(t *testing.T) {
+	g, m := newCartGuard(t)
+	without := m.state.Clone()
+	g.catchUp(t.Context())
+	with, model := m.state, &steppedModel{cartModel: m}
+	g.config.Model = model
+	g.now()
+	check := func(name string, who *identity, reads, runs bool) {
+		t.Helper()
+		for _, isRepeated := range []bool{false, true} {
+			before := model.scans
+			sight, err := g.sightOf(t.Context(), who)
+			denial := g.checkAnyName(t.Context(), who, access.Need{Any: []access.Right{access.RunTask}})
+			if err != nil || (len(sight.Sockets) > 0) != reads || (denial == nil) != runs {
+				t.Errorf("%s: got %v, %v and %v", name, sight, err, denial)
+			}
+			if isRepeated && model.scans > before {
+				t.Errorf("%s: the sockets were read again", name)
+			}
+		}
+	}
+	owner, both := &identity{Name: "joe"}, access.Grants([]string{"READ_SOCKET", "RUN_TASK"})
+	check("owner", owner, true, true)
+	check("another user", &identity{Name: "ann"}, false, false)
+	check("grant", &identity{Name: "ann", Grants: access.Grants([]string{"READ_SOCKET shop"})}, true, false)
+	check("later user of the name", &identity{Name: "joe", since: math.MaxInt64}, false, false)
+	check("revocation", &identity{Name: "joe", Revoked: both}, false, false)
+	check("limited token", &identity{Name: "joe", Only: both[1:]}, false, true)
+	check("processor", &identity{Name: "p", bound: &binding{processor: m.processor, right: "READ_SOCKET"}}, true, false)
+	check("another processor", &identity{Name: "p", bound: &binding{processor: "other", right: "READ_SOCKET"}}, false, false)
+	account := &identity{Name: "p", bound: &binding{runsAs: &identity{Name: "joe"}}}
+	check("runs as the owner", account, false, true)
+	account.bound.runsAs.Name = "ann"
+	check("runs as another user", account, false, false)
+
+	m.state = without
+	model.step++
+	check("change that is not reported yet", owner, false, false)
+	m.state = with
+	m.settle()
+	g.now()
+	check("reported change", owner, true, true)
 }
 
 func TestACachedWorkerHasTheIdentityOfAnUncachedOne(t *testing.T) {

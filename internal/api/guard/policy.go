@@ -49,6 +49,8 @@ type reading struct {
 	allowed cache[allowedCall, bool]
 	sockets cache[string, subject] // by the name or ID in a request
 	workers cache[workerKey, *identity]
+	sights  cache[identityAt, *messages.Sight]
+	runsAny cache[identityAt, *bool] // whether the identity can run a socket
 }
 
 // now returns the current policy.

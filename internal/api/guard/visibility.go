@@ -46,7 +46,7 @@ func (g *Guard) Seen(ctx context.Context, view kv.View) func(*messages.Object) b
 	return func(o *messages.Object) bool { return sees(view, who, o) }
 }
 
-// Sight returns a filter for the calls that the caller may see, or nil for all.
+// Sight returns a filter for the calls that the caller may see, or nil for all. The filter must not be modified.
 func (g *Guard) Sight(ctx context.Context) (s *messages.Sight, err error) {
 	who := g.restricted(ctx)
 	if who == nil {
@@ -55,11 +55,20 @@ func (g *Guard) Sight(ctx context.Context) (s *messages.Sight, err error) {
 	return g.sightOf(ctx, who)
 }
 
-func (g *Guard) sightOf(ctx context.Context, who *identity) (s *messages.Sight, err error) {
+func (g *Guard) sightOf(ctx context.Context, who *identity) (*messages.Sight, error) {
 	if all, _ := who.Has("READ_SOCKET"); all {
 		return nil, nil
 	}
-	s = &messages.Sight{Owner: who.Name, Since: who.since}
+	s, err := perIdentity(ctx, g, who, func(r *reading) *cache[identityAt, *messages.Sight] { return &r.sights }, who.sight)
+	if err != nil {
+		return new(messages.Sight), err // nil would show all calls
+	}
+	return s, nil
+}
+
+// sight returns the filter of an identity that cannot read all sockets. It decodes every socket.
+func (who *identity) sight(view kv.View) *messages.Sight {
+	s := &messages.Sight{Owner: who.Name, Since: who.since}
 	limited := !who.keeps("READ_SOCKET")
 	if limited {
 		s.Owner, s.LimitedOwner = "", who.Name
@@ -68,23 +77,20 @@ func (g *Guard) sightOf(ctx context.Context, who *identity) (s *messages.Sight, 
 			s.LimitedSockets = []string{messages.WorkflowSocket}
 		}
 	}
-	err = g.config.Model.View(ctx, func(view kv.View, _ uint64) error {
-		for after := ""; ; {
-			page, _ := model.List(view, messages.Kind_KIND_SOCKET, model.Filter{}, after, messages.MaxPageRows)
-			for _, o := range page {
-				if who.mayOn(view, o, "READ_SOCKET") {
-					s.Sockets = append(s.Sockets, o.Id)
-				} else if limited && who.keeps("READ_SOCKET", namesOf(view, o)...) {
-					s.LimitedSockets = append(s.LimitedSockets, o.Id)
-				}
-				after = o.Name
+	for after := ""; ; {
+		page, _ := model.List(view, messages.Kind_KIND_SOCKET, model.Filter{}, after, messages.MaxPageRows)
+		for _, o := range page {
+			if who.mayOn(view, o, "READ_SOCKET") {
+				s.Sockets = append(s.Sockets, o.Id)
+			} else if limited && who.keeps("READ_SOCKET", namesOf(view, o)...) {
+				s.LimitedSockets = append(s.LimitedSockets, o.Id)
 			}
-			if len(page) < messages.MaxPageRows {
-				return nil
-			}
+			after = o.Name
 		}
-	})
-	return s, err
+		if len(page) < messages.MaxPageRows {
+			return s
+		}
+	}
 }
 
 // InSight reports whether a sight includes a call.
