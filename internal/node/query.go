@@ -35,7 +35,7 @@ func (n *Node) query(ctx context.Context, q *messages.QueryRequest) (*messages.Q
 			response.Sources = sourceReports(rep, view, n.self.Name())
 			return nil
 		}
-		return query.Dispatch(view, q, response, now.UnixMicro())
+		return query.DispatchContext(ctx, view, q, response, now.UnixMicro())
 	})
 	if err == nil && q.GetStats().GetLoad() {
 		response.Stats.Load = rep.Load()

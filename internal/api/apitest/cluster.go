@@ -237,7 +237,7 @@ func (w *world) Query(ctx context.Context, q *messages.QueryRequest) (*messages.
 		}
 	}
 	response := &messages.QueryResponse{Index: g.index}
-	return response, query.Dispatch(view, q, response, w.now)
+	return response, query.DispatchContext(ctx, view, q, response, w.now)
 }
 
 func (w *world) View(_ context.Context, read func(kv.View, uint64) error) error {

@@ -4,9 +4,11 @@ import (
 	"context"
 
 	"github.com/elasticcode/flow/internal/api/rpc"
+	"github.com/elasticcode/flow/internal/node/query"
 	"github.com/elasticcode/flow/internal/node/query/callinfo"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -16,9 +18,17 @@ const maxScanBytes = 4 << 20
 // Scan returns a function that reads a long list page by page, and reports whether more follows. It is faster than
 // following the tokens of ListCalls, because it keeps the rows that it has read from each partition. It ignores the
 // request's rows and page number, and must not be called again after an error.
-func (s *Service) Scan(m *messages.ListCallsRequest) func(context.Context) (page []*messages.Call, more bool, err error) {
+//
+// Unless withEvents is true, the calls may lack their events, and the function may overwrite the calls in used. That
+// is an earlier page, or nil.
+func (s *Service) Scan(m *messages.ListCallsRequest, withEvents bool) func(ctx context.Context, used []*messages.Call) (page []*messages.Call, more bool, err error) {
 	var pages *merge
-	return func(ctx context.Context) (page []*messages.Call, more bool, err error) {
+	var buffer call.Buffer
+	return func(ctx context.Context, used []*messages.Call) (page []*messages.Call, more bool, err error) {
+		if !withEvents {
+			buffer.Release(used)
+			ctx = query.WithBuffer(ctx, &buffer)
+		}
 		bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 		defer cancel()
 		if pages == nil {

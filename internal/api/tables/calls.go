@@ -145,9 +145,9 @@ func (r *reading) openCalls(ctx context.Context, q *Query, set callSet) (Rows, e
 			return r.countCalls(ctx, q, request)
 		}
 	}
-	rows := filtered(r.listCalls(ctx, request, q.Most), set.has)
+	rows := filtered(r.listCalls(ctx, request, q), set.has)
 	if request.Name != "" && set != onlySteps {
-		workflows := r.listCalls(ctx, workflowsOf(request), q.Most)
+		workflows := r.listCalls(ctx, workflowsOf(request), q)
 		if q.By == "received" {
 			return byReceived(q.Order, rows, workflows), nil
 		}
@@ -311,13 +311,13 @@ func listOf(q *Query) (*messages.ListCallsRequest, error) {
 const firstCalls = 100
 
 // listCalls reads a list. Each row is valid until the next is read.
-func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequest, most int64) Rows {
+func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequest, q *Query) Rows {
 	request = proto.CloneOf(request)
 	request.Rows = firstCalls
 	var rows Rows
 	return func() (row any, err error) {
 		if rows == nil {
-			if rows, err = r.startList(ctx, request, most); err != nil {
+			if rows, err = r.startList(ctx, request, q); err != nil {
 				return nil, err
 			}
 		}
@@ -330,13 +330,13 @@ func (r *reading) listCalls(ctx context.Context, request *messages.ListCallsRequ
 }
 
 // startList reads the first page of a list, and returns an error if the statement would read too many calls.
-func (r *reading) startList(ctx context.Context, request *messages.ListCallsRequest, most int64) (Rows, error) {
+func (r *reading) startList(ctx context.Context, request *messages.ListCallsRequest, q *Query) (Rows, error) {
 	response, err := r.callPage(ctx, request)
 	if err != nil {
 		return nil, err
 	}
 	first := response.Msg
-	if most == 0 && request.Until == 0 && first.Total > MostRead {
+	if q.Most == 0 && request.Until == 0 && first.Total > MostRead {
 		return nil, messages.Errorf(messages.Exhausted, Op, Subject, "the SQL statement would read too many calls: %d (limit %d)", first.Total, MostRead).WithHint("%s", r.periodHint(ctx, request))
 	}
 	if err := r.count(len(first.Calls), "calls"); err != nil || first.NextPageToken == "" {
@@ -344,7 +344,7 @@ func (r *reading) startList(ctx context.Context, request *messages.ListCallsRequ
 	}
 	rest := proto.CloneOf(request)
 	rest.PageToken, rest.NoTotal = first.NextPageToken, true
-	scan := sync.OnceValue(func() Rows { return r.scanCalls(ctx, rest) })
+	scan := sync.OnceValue(func() Rows { return r.scanCalls(ctx, rest, q.Columns[eventsColumn]) })
 	return concat(list(first.Calls), func() (any, error) { return scan()() }), nil
 }
 

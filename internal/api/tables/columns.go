@@ -2,6 +2,7 @@ package tables
 
 import (
 	"encoding/json"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,9 +21,17 @@ func column[R any](name, kind, about string, of func(R) any, takes ...Takes) Col
 // moment is a time in Unix microseconds.
 type moment int64
 
-// timeLayout is the time format of flowcli, which SQLite's functions can parse. It sorts correctly as
-// text.
-const timeLayout = "2006-01-02 15:04:05.000000Z07:00"
+// text returns the time in the format of flowcli, such as "2006-01-02 15:04:05.000000Z". SQLite's functions can
+// parse it, and it sorts correctly as text. It starts from RFC 3339, which Go formats several times faster than
+// other layouts.
+func (m moment) text() string {
+	t := time.UnixMicro(int64(m)).UTC()
+	b := t.AppendFormat(make([]byte, 0, 32), time.RFC3339)
+	zone := len(b) - 1
+	b = strconv.AppendInt(b[:zone], int64(1e6+t.Nanosecond()/1000), 10) // the 1 preserves leading zeros
+	b[zone-len("T15:04:05")], b[zone] = ' ', '.'
+	return string(append(b, 'Z'))
+}
 
 // plain converts a value to a type that engines accept.
 func plain(v any) any {
@@ -35,7 +44,7 @@ func plain(v any) any {
 		if v == 0 {
 			return nil
 		}
-		return time.UnixMicro(int64(v)).UTC().Format(timeLayout)
+		return v.text()
 	case bool:
 		if v {
 			return int64(1)
@@ -72,7 +81,7 @@ func seconds(from, to int64) any {
 	return float64(to-from) / 1e6
 }
 
-// secondsLayout is timeLayout without its zone, the only letter in a time.
+// secondsLayout is the layout of a moment without its zone, the only letter in a time.
 const secondsLayout = "2006-01-02 15:04:05.000000"
 
 // lastTime is the first microsecond of the year 10000, where times stop being ordered as texts.

@@ -64,7 +64,7 @@ func (g *group) rowID() (int64, error) {
 func (r *reading) countCalls(ctx context.Context, q *Query, request *messages.ListCallsRequest) (_ Rows, err error) {
 	var groups []*group
 	if request.Name != "" && !request.GetDurableSteps() { // workflows are not counted by name
-		if groups, err = groupCalls(r.listCalls(ctx, workflowsOf(request), 0)); err != nil {
+		if groups, err = groupCalls(r.listCalls(ctx, workflowsOf(request), q)); err != nil {
 			return nil, err
 		}
 	}
@@ -79,7 +79,7 @@ func (r *reading) countCalls(ctx context.Context, q *Query, request *messages.Li
 			return nil, err
 		}
 		if len(counted.Msg.Calls) > 0 {
-			groups = append(groups, &group{example: counted.Msg.Calls[0], size: counted.Msg.Total, unread: r.listCalls(ctx, inState, 0)})
+			groups = append(groups, &group{example: counted.Msg.Calls[0], size: counted.Msg.Total, unread: r.listCalls(ctx, inState, q)})
 		}
 	}
 	return byState(q.Order, groups), nil

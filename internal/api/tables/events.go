@@ -7,6 +7,9 @@ import (
 	"github.com/elasticcode/flow/messages"
 )
 
+// eventsColumn stands for the events of a call in a query. No table has this column.
+const eventsColumn = "events"
+
 // event is an entry in a call's history.
 type event struct {
 	call  call
@@ -41,8 +44,7 @@ func eventRowID(row any) (int64, error) {
 }
 
 func (r *reading) openEvents(ctx context.Context, q *Query) (Rows, error) {
-	// Read all columns of the calls, so that no call is merely counted.
-	calls, err := r.openCalls(ctx, &Query{Conditions: ofCalls(q.Conditions), Order: q.Order, By: q.By, Columns: map[string]bool{"id": true}}, callsAndSteps)
+	calls, err := r.openCalls(ctx, &Query{Conditions: ofCalls(q.Conditions), Order: q.Order, By: q.By, Columns: map[string]bool{eventsColumn: true}}, callsAndSteps)
 	if err != nil {
 		return nil, err
 	}

@@ -55,7 +55,7 @@ func TestSuggestedPeriodCanBeRead(t *testing.T) {
 		for rate, want := range map[int64]string{2: "1 hour", 28: "10 minutes", 1000: "1 minute", 5000: "10 seconds"} {
 			read := func(period time.Duration) error {
 				r := newReading(Sources{Calls: steadyCalls{rate: rate}})
-				_, err := r.listCalls(t.Context(), &messages.ListCallsRequest{Since: time.Now().Add(-period).UnixMicro()}, 0)()
+				_, err := r.listCalls(t.Context(), &messages.ListCallsRequest{Since: time.Now().Add(-period).UnixMicro()}, new(Query))()
 				return err
 			}
 			hint := messages.InfoOf(read(24 * time.Hour)).GetHint()

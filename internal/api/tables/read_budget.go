@@ -17,7 +17,7 @@ import (
 type (
 	Calls interface {
 		ListLatest(context.Context, *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error)
-		Scan(*messages.ListCallsRequest) func(context.Context) (page []*messages.Call, more bool, err error)
+		Scan(m *messages.ListCallsRequest, withEvents bool) func(ctx context.Context, used []*messages.Call) (page []*messages.Call, more bool, err error)
 		Listed(context.Context, *messages.Call, *callinfo.Buffer) *messages.CallInfo
 		GetCall(context.Context, *connect.Request[messages.GetCallRequest]) (*connect.Response[messages.CallInfo], error)
 		Whole(ctx context.Context, query *messages.CallQuery, after *messages.Position) (*messages.Call, *messages.Position, error)
@@ -79,37 +79,37 @@ func (r *reading) callPage(ctx context.Context, m *messages.ListCallsRequest) (*
 
 // scanCalls reads a list without a total. It reads the next page while the engine processes one. Each row is
 // valid until the next is read.
-func (r *reading) scanCalls(ctx context.Context, m *messages.ListCallsRequest) Rows {
+func (r *reading) scanCalls(ctx context.Context, m *messages.ListCallsRequest, withEvents bool) Rows {
 	type page struct {
 		calls []*messages.Call
 		more  bool
 		err   error
 	}
-	scan, pages := r.Calls.Scan(m), make(chan page, 1)
-	read := func() {
+	scan, pages := r.Calls.Scan(m, withEvents), make(chan page, 1)
+	read := func(used []*messages.Call) {
 		next := page{err: r.checkQuorums(ctx)}
 		if next.err == nil {
-			next.calls, next.more, next.err = scan(ctx)
+			next.calls, next.more, next.err = scan(ctx, used)
 		}
 		pages <- next
 	}
-	r.prefetching.Go(read)
-	current, buffer := page{more: true}, new(callinfo.Buffer)
+	r.prefetching.Go(func() { read(nil) })
+	current, taken, buffer := page{more: true}, 0, new(callinfo.Buffer)
 	return func() (any, error) {
-		for len(current.calls) == 0 && current.more && current.err == nil {
-			if current = <-pages; current.err == nil {
+		for taken == len(current.calls) && current.more && current.err == nil {
+			used := current.calls
+			if current, taken = <-pages, 0; current.err == nil {
 				current.err = r.count(len(current.calls), "calls")
 			}
 			if current.more && current.err == nil {
-				r.prefetching.Go(read)
+				r.prefetching.Go(func() { read(used) })
 			}
 		}
-		if len(current.calls) == 0 || current.err != nil {
+		if taken == len(current.calls) || current.err != nil {
 			return nil, current.err
 		}
-		next := current.calls[0]
-		current.calls = current.calls[1:]
-		return r.Calls.Listed(ctx, next, buffer), nil
+		taken++
+		return r.Calls.Listed(ctx, current.calls[taken-1], buffer), nil
 	}
 }
 

@@ -92,7 +92,7 @@ func TestStatementsRead(t *testing.T) {
 // The calls fill several pages, and the large results end some pages early.
 func TestLongListsHaveEachCallOnce(t *testing.T) {
 	s := serve(t)
-	const calls, large = 1150, 24
+	const calls, large = 4200, 24 // later pages reuse the memory of earlier ones
 	submit := func(data ...string) {
 		batch, err := s.Tasks.SubmitBatch(s.Within(), connect.NewRequest(&messages.SubmitBatchRequest{Socket: "sample.emit_one", Data: data}))
 		if err != nil {
@@ -110,13 +110,16 @@ func TestLongListsHaveEachCallOnce(t *testing.T) {
 	for i := range calls {
 		numbers = append(numbers, fmt.Sprint(i))
 	}
-	submit(numbers...)
+	for batch := range slices.Chunk(numbers, 1050) {
+		submit(batch...)
+	}
 	all := calls + large + len(s.ids)
 	for statement, want := range map[string]string{
-		"select count(*), count(distinct id) from call":                                             fmt.Sprintf("[%d,%[1]d]", all),
-		"select count(*), count(distinct result) from call where socket = 'sample.emit_one'":        fmt.Sprintf("[%d,%[1]d]", calls+large+1),
-		"select count(*) from call where state = 'finished' and length(result) = 200002":            fmt.Sprintf("[%d]", large),
-		"select count(distinct id) from (select id, result from call order by received limit 1160)": "[1160]",
+		"select count(*), count(distinct id) from call":                                                   fmt.Sprintf("[%d,%[1]d]", all),
+		"select count(*), count(distinct result) from call where socket = 'sample.emit_one'":              fmt.Sprintf("[%d,%[1]d]", calls+large+1),
+		"select count(*) from call where state = 'finished' and length(result) = 200002":                  fmt.Sprintf("[%d]", large),
+		"select count(distinct call_id) from event where name = 'postrun' and socket = 'sample.emit_one'": fmt.Sprintf("[%d]", calls+large+1),
+		"select count(distinct id) from (select id, result from call order by received limit 1160)":       "[1160]",
 	} {
 		if got, err := s.rows(statement); err != nil || !slices.Equal(got, []string{want}) {
 			t.Errorf("%s\n%v, %v; want %v", statement, got, err, want)

@@ -18,6 +18,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/schedules"
 	"github.com/elasticcode/flow/internal/state/partition/sinks"
 	partitionsources "github.com/elasticcode/flow/internal/state/partition/sources"
+	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/move"
 	"github.com/elasticcode/flow/internal/state/partition/storedcode"
 	"github.com/elasticcode/flow/internal/state/partition/values"
@@ -30,6 +31,10 @@ const maxChunks = 16
 
 // Dispatch runs a query on the state of a partition, and stores the result in to. now is in Unix microseconds.
 func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryResponse, now int64) error {
+	return dispatch(view, request, to, now, nil)
+}
+
+func dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryResponse, now int64, buffer *call.Buffer) error {
 	if err := checkStamp(view, request); err != nil {
 		return err
 	}
@@ -39,11 +44,11 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 	switch q := request.GetQuery().(type) {
 	case *messages.QueryRequest_Call:
 		id := messages.CallIDFrom(q.Call.GetId())
-		call, ok := partition.GetCall(view, id, q.Call.GetArguments(), now)
+		found, ok := partition.GetCall(view, id, q.Call.GetArguments(), now)
 		if !ok {
 			return retention.Missing(view, "get", id)
 		}
-		to.Call = call
+		to.Call = found
 	case *messages.QueryRequest_Calls:
 		to.Page = partition.GetCalls(view, q.Calls.GetIds(), now)
 	case *messages.QueryRequest_Key:
@@ -88,7 +93,7 @@ func Dispatch(view kv.View, request *messages.QueryRequest, to *messages.QueryRe
 		if err != nil {
 			return err
 		}
-		to.Page = partition.ListShownCalls(view, q.List, cursor, int(request.GetSkip()), now)
+		to.Page = partition.ListShownCallsInto(buffer, view, q.List, cursor, int(request.GetSkip()), now)
 		to.Page.Skipped = request.GetSkip()
 	case *messages.QueryRequest_Find:
 		cursor, err := cursorOf(q.Find.GetList().GetPageToken())

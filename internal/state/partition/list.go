@@ -43,7 +43,14 @@ func ListCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip i
 // ListShownCalls is like ListCalls, but filters by the states that clients see, and omits relayed calls and
 // the copies of answers. A list of all shards then has each call once.
 func ListShownCalls(view kv.View, q *messages.ListCallsRequest, cursor []byte, skip int, now int64) *messages.CallPage {
-	return listCalls(newShownListing(view, q), q, cursor, skip, now)
+	return ListShownCallsInto(nil, view, q, cursor, skip, now)
+}
+
+// ListShownCallsInto is like ListShownCalls, but reads the calls into a buffer unless that is nil.
+func ListShownCallsInto(buffer *call.Buffer, view kv.View, q *messages.ListCallsRequest, cursor []byte, skip int, now int64) *messages.CallPage {
+	l := newShownListing(view, q)
+	l.buffer = buffer
+	return listCalls(l, q, cursor, skip, now)
 }
 
 func listCalls(l *listing, q *messages.ListCallsRequest, cursor []byte, skip int, now int64) *messages.CallPage {
@@ -94,6 +101,7 @@ func listCalls(l *listing, q *messages.ListCallsRequest, cursor []byte, skip int
 // listing is a list that was asked for.
 type listing struct {
 	view   kv.View
+	buffer *call.Buffer // nil unless the reader releases its calls
 	socket string
 	states states
 	name   string           // of the listed workflows; empty: any
@@ -183,14 +191,20 @@ func (l *listing) selectSteps(q *messages.ListCallsRequest) {
 	if !steps && l.socket != "" {
 		return
 	}
-	all, selected := socket.All(l.view), []*socket.Socket{}
-	for _, k := range all {
-		if k.Config.Kind.IsStep() == steps && (q.Name == "" || k.CallName() == q.Name) && (q.Socket == "" || k.ID == messages.StepSocket(q.Socket)) {
-			selected = append(selected, k)
-		}
+	suffix := messages.StepSocket("")
+	isStep := func(id string) bool { return strings.HasSuffix(id, suffix) }
+	ids := socket.IDs(l.view)
+	if !steps && !slices.ContainsFunc(ids, isStep) {
+		return // reading the whole partition is faster
 	}
-	if steps || len(selected) < len(all) { // otherwise the whole partition is read, which is faster
-		l.socket, l.named = "*", selected
+	l.socket, l.named = "*", []*socket.Socket{}
+	for _, id := range ids {
+		if isStep(id) != steps || q.Socket != "" && id != messages.StepSocket(q.Socket) {
+			continue
+		}
+		if k, _ := socket.Load(l.view, id, nil); q.Name == "" || k.CallName() == q.Name {
+			l.named = append(l.named, k)
+		}
 	}
 }
 
@@ -262,9 +276,9 @@ func (l *listing) walk(from, skip uint64, yield func(*call.Record) bool) (next [
 				skip--
 				continue
 			}
-			rec := call.At(l.view, call.Place{Seq: seq, Block: s.Block})
+			rec := l.buffer.At(l.view, call.Place{Seq: seq, Block: s.Block})
 			examined++
-			next = binary.BigEndian.AppendUint64(nil, seq)
+			next = binary.BigEndian.AppendUint64(next[:0], seq)
 			stopped = !l.indexed() && examined == l.most()
 			if !l.matches(rec) {
 				continue

@@ -160,8 +160,8 @@ func (l *listing) sockets() []*socket.Socket {
 // socketsNamed returns the sockets and queues with a name, including deleted ones. It never returns nil.
 func socketsNamed(view kv.View, name string) []*socket.Socket {
 	named := []*socket.Socket{}
-	for _, k := range socket.All(view) {
-		if k.CallName() == name && k.Stage != socket.Workflow && !k.Config.Kind.IsStep() {
+	for _, k := range socket.Named(view, name) {
+		if k.Stage != socket.Workflow && !k.Config.Kind.IsStep() {
 			named = append(named, k)
 		}
 	}

@@ -36,7 +36,8 @@ func decodeToDrop(value []byte) *Record {
 	return rec
 }
 
-func (r *Record) setNumber(field protowire.Number, n uint64) {
+// setNumber sets a field that dropping a call needs, and reports whether the field is one of those.
+func (r *Record) setNumber(field protowire.Number, n uint64) bool {
 	switch field {
 	case 4:
 		r.State = messages.CallState(n)
@@ -74,10 +75,14 @@ func (r *Record) setNumber(field protowire.Number, n uint64) {
 		r.Overdue = n != 0
 	case 1125:
 		r.BatchSeq = n
+	default:
+		return false
 	}
+	return true
 }
 
-func (r *Record) setBytes(field protowire.Number, text []byte) {
+// setBytes is like setNumber. The record shares the memory of text.
+func (r *Record) setBytes(field protowire.Number, text []byte) bool {
 	switch field {
 	case 1:
 		r.Id = text
@@ -99,7 +104,10 @@ func (r *Record) setBytes(field protowire.Number, text []byte) {
 		r.RunTags = decodeRunTags(text)
 	case 721:
 		r.SetTags = append(r.SetTags, string(text))
+	default:
+		return false
 	}
+	return true
 }
 
 func decodeRunTags(encoded []byte) *messages.RunTags {

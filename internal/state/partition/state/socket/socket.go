@@ -4,6 +4,7 @@ package socket
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 
@@ -398,11 +399,7 @@ func IsRemoved(view kv.View, number uint32) bool {
 
 // All gives every socket, removed ones too, by number.
 func All(view kv.View) (all []*Socket) {
-	var found []string
-	for _, v := range view.Scan([]byte(numbers), kv.PrefixEnd([]byte(numbers))) {
-		found = append(found, string(v))
-	}
-	for _, id := range found {
+	for _, id := range IDs(view) {
 		s, ok := Load(view, id, nil)
 		if !ok {
 			codec.Fail("socket %s has a number and no configuration", id)
@@ -410,6 +407,33 @@ func All(view kv.View) (all []*Socket) {
 		all = append(all, s)
 	}
 	return all
+}
+
+// IDs returns the IDs of all sockets, by number.
+func IDs(view kv.View) (ids []string) {
+	for _, id := range view.Scan([]byte(numbers), kv.PrefixEnd([]byte(numbers))) {
+		ids = append(ids, string(id))
+	}
+	return ids
+}
+
+// Named returns the sockets whose CallName is name, by number. It decodes only the configurations that contain
+// the name.
+func Named(view kv.View, name string) (named []*Socket) {
+	text := []byte(messages.BatchedSocket(name))
+	var ids []string
+	for key, value := range view.Scan([]byte(configs), kv.PrefixEnd([]byte(configs))) {
+		if bytes.Contains(value, text) {
+			ids = append(ids, string(key[len(configs):]))
+		}
+	}
+	for _, id := range ids {
+		if s, _ := Load(view, id, nil); s.CallName() == name {
+			named = append(named, s)
+		}
+	}
+	slices.SortFunc(named, func(a, b *Socket) int { return cmp.Compare(a.Number, b.Number) })
+	return named
 }
 
 // Waiting gives the ids of the sockets that have calls which wait, or something at their gates. It
