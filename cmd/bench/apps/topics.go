@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
-	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/elasticcode/flow/cmd/bench/harness"
@@ -16,7 +14,8 @@ import (
 )
 
 const (
-	topicRounds   = 5
+	topicRounds   = 10
+	topicRate     = 5000 // sends in a round, for each second of Options.Each
 	topicInFlight = 64
 	topicActors   = 1000
 	maxQueues     = 64 // that are created to find one in a certain partition
@@ -31,26 +30,32 @@ type topicBench struct {
 // Topics measures what publishing costs, and whether a subscriber's backlog delays another. Each runs only on
 // request.
 func Topics(ctx context.Context, o harness.Options, dir string, r *report.Report) error {
-	for _, row := range []struct {
-		name    string
-		measure func(topicBench, context.Context) error
-	}{{"topic costs", topicBench.costs}, {"topic backlog", topicBench.backlog}} {
-		if !o.Requests(row.name) {
-			continue
-		}
-		w, err := harness.StartNetwork(ctx, o, filepath.Join(dir, strings.ReplaceAll(row.name, " ", "-")), 1)
-		if err != nil {
-			return err
-		}
-		b := topicBench{goBench{w, filepath.Join(w.Dir, "project"), r}, o}
-		if err = b.deploy(ctx, "cmd/bench/testdata/topics", []string{"--name=topics", "--concurrency=6"}); err == nil {
-			err = row.measure(b, ctx)
-		}
-		if w.Close(); err != nil {
+	if o.Requests("topic costs") {
+		if err := topicCosts(ctx, o, dir, r); err != nil {
 			return err
 		}
 	}
-	return nil
+	if !o.Requests("topic backlog") {
+		return nil
+	}
+	b, err := startTopics(ctx, o, filepath.Join(dir, "topic-backlog"), r)
+	if err != nil {
+		return err
+	}
+	defer b.Close()
+	return b.backlog(ctx)
+}
+
+func startTopics(ctx context.Context, o harness.Options, dir string, r *report.Report) (topicBench, error) {
+	w, err := harness.StartNetwork(ctx, o, dir, 1)
+	if err != nil {
+		return topicBench{}, err
+	}
+	b := topicBench{goBench{w, filepath.Join(w.Dir, "project"), r}, o}
+	if err = b.deploy(ctx, "cmd/bench/testdata/topics", []string{"--name=topics", "--concurrency=6"}); err != nil {
+		w.Close()
+	}
+	return b, err
 }
 
 func topicMessage() *string { return new(fmt.Sprintf(`{"actor":%d}`, rand.IntN(topicActors))) }
@@ -59,25 +64,20 @@ func (b topicBench) publish(ctx context.Context, topic, key string) (*messages.P
 	return b.Clients[0].Publish(ctx, &messages.PublishRequest{Queue: topic, Topic: true, RoutingKey: key, Data: topicMessage()})
 }
 
-// drained repeats a send, and waits for the calls. It returns the node's CPU time for each send.
-func (b topicBench) drained(ctx context.Context, send func(context.Context) error) (micros float64, err error) {
-	var sent atomic.Int64 // the figure omits the warm-up
+// drained repeats a send n times, and waits for the calls. It returns the node's CPU time.
+func (b topicBench) drained(ctx context.Context, n int, send func(context.Context) error) (time.Duration, error) {
 	before := b.CPUTime()
-	f := harness.ClosedLoop(ctx, topicInFlight, b.Each, 1, func(ctx context.Context, _ int) error {
-		sent.Add(1)
-		return send(ctx)
-	})
-	if f.Failed > 0 {
-		return 0, fmt.Errorf("a send failed: %s", f.Error)
+	if err := harness.Parallel(topicInFlight, n, func(int) error { return send(ctx) }); err != nil {
+		return 0, err
 	}
-	err = b.Drain(ctx)
+	err := b.Drain(ctx)
 	const interval = 100 * time.Millisecond
-	for busy := true; busy && err == nil; { // a compaction would otherwise count toward the next load
+	for busy := true; busy && err == nil; { // include the compactions
 		start := b.CPUTime()
 		err = harness.Pause(ctx, interval)
 		busy = b.CPUTime()-start > interval/4
 	}
-	return float64((b.CPUTime() - before).Microseconds()) / float64(sent.Load()), err
+	return b.CPUTime() - before, err
 }
 
 func (b topicBench) publishing(topic string) func(context.Context) error {
@@ -114,35 +114,47 @@ func (b topicBench) addQueue(ctx context.Context, together bool) (send func(cont
 	return nil, fmt.Errorf("none of %d queues is in a suitable partition", maxQueues)
 }
 
-func (b topicBench) costs(ctx context.Context) error {
-	submit := func(ctx context.Context) error {
-		_, err := b.Clients[0].Submit(ctx, &messages.RunRequest{Socket: "topics.only", Data: topicMessage()})
-		return err
+func (b topicBench) submit(ctx context.Context) error {
+	_, err := b.Clients[0].Submit(ctx, &messages.RunRequest{Socket: "topics.only", Data: topicMessage()})
+	return err
+}
+
+// topicCosts gives each load its own node, so that it pays for its own compactions. The loads take short turns with
+// the same number of sends, so that changes in the machine's speed affect all of them.
+func topicCosts(ctx context.Context, o harness.Options, dir string, r *report.Report) (err error) {
+	const submits, one, four, near, far, loads = 0, 1, 2, 3, 4, 5
+	var nodes [loads]topicBench
+	for i := range nodes {
+		if nodes[i], err = startTopics(ctx, o, filepath.Join(dir, fmt.Sprint("topic-costs-", i)), r); err != nil {
+			return err
+		}
+		defer nodes[i].Close()
 	}
-	near, err := b.addQueue(ctx, true)
-	if err != nil {
-		return err
+	sends := [loads]func(context.Context) error{submits: nodes[submits].submit, one: nodes[one].publishing("one"), four: nodes[four].publishing("four")}
+	for _, i := range []int{near, far} {
+		if sends[i], err = nodes[i].addQueue(ctx, i == near); err != nil {
+			return err
+		}
 	}
-	far, err := b.addQueue(ctx, false)
-	if err != nil {
-		return err
-	}
-	var costs [5][]float64
-	for range 1 + topicRounds {
-		for i, send := range []func(context.Context) error{submit, b.publishing("one"), b.publishing("four"), near, far} {
+	var seconds [loads]float64
+	each := max(topicInFlight, int(o.Each.Seconds()*topicRate))
+	for round := range 1 + topicRounds {
+		for i, b := range nodes {
 			profiled := b.Network.Profiles.Take(ctx, fmt.Sprint("topic costs ", i), b.Each)
-			micros, err := b.drained(ctx, send)
+			used, err := b.drained(ctx, each, sends[i])
 			if err := errors.Join(err, profiled()); err != nil {
 				return err
 			}
-			costs[i] = append(costs[i], micros)
+			if round > 0 { // the first round warms up
+				seconds[i] += used.Seconds()
+			}
 		}
 	}
-	median := func(i int) float64 { return harness.MedianOf(costs[i][1:]) } // the first round warms up
-	b.report.AddRatio("the node's CPU time, a message to one subscriber / one submitted call", median(1), median(0))
-	b.report.AddRatio("the node's CPU time, a message to four subscribers / four submitted calls", median(2), 4*median(0))
-	b.report.AddRatio("the node's CPU time, a message to a queue with one socket / one submitted call", median(3), median(0))
-	b.report.AddRatio("the same, with the socket in another partition", median(4), median(0))
+	r.AddResource(1, "the node's CPU time, one submitted call", 1e6*seconds[submits]/float64(each*topicRounds), "µs")
+	r.AddRatio("the node's CPU time, a message to one subscriber / one submitted call", seconds[one], seconds[submits])
+	r.AddRatio("the node's CPU time, a message to four subscribers / four submitted calls", seconds[four], 4*seconds[submits])
+	r.AddRatio("the node's CPU time, a message to a queue with one socket / one submitted call", seconds[near], seconds[submits])
+	r.AddRatio("the same, with the socket in another partition", seconds[far], seconds[submits])
 	return nil
 }
 
