@@ -64,7 +64,7 @@ def send(frame: bytes) -> None:
         write_all(ANSWERS, frame)
 
 
-def write_all(fd: int, data: bytes) -> None:
+def write_all(fd: int, data: bytes | memoryview) -> None:
     written = os.write(fd, data) if data else 0
     while written < len(data):
         written += os.write(fd, memoryview(data)[written:])
