@@ -15,7 +15,7 @@ import (
 
 // copiesOf returns the copy of a publish for each of its sockets. A copy's ID names its shard.
 func copiesOf(ctx *apply.Context, id messages.CallID, m *messages.Publish, takers []*messages.Binding) []*messages.Copy {
-	copies := make([]*messages.Copy, len(takers))
+	copies, parent := make([]*messages.Copy, len(takers)), id.String()
 	var field, actor, problem string // most methods name the same field
 	for i, t := range takers {
 		c := &messages.Copy{Socket: t.Socket, Name: t.Name}
@@ -28,7 +28,7 @@ func copiesOf(ctx *apply.Context, id messages.CallID, m *messages.Publish, taker
 				c.ActorId = new(actor)
 			}
 		}
-		child := copyID(ctx, id, t)
+		child := messages.DeriveCallID(parent, t.Socket, 0, messages.GroupID(t.Partition))
 		if ctx.Partition.Level >= messages.Level080 && c.Problem == "" {
 			child = shard.Move(child, ownerOf(ctx, t, child, argumentsOf(m, c)))
 		}
@@ -38,17 +38,6 @@ func copiesOf(ctx *apply.Context, id messages.CallID, m *messages.Publish, taker
 		c.Id, copies[i] = idempotency.UnusedIfReused(ctx, id, child).Bytes(), c
 	}
 	return copies
-}
-
-// copyID returns the ID of a publish's copy for a socket. From Level080 on, it has the timestamp of the publish's ID,
-// if that has one. A partition then knows without a lookup that the ID is new, and stores it next to other new IDs.
-func copyID(ctx *apply.Context, publish messages.CallID, to *messages.Binding) messages.CallID {
-	id := messages.DeriveCallID(publish.String(), to.Socket, 0, messages.GroupID(to.Partition))
-	if _, timed := publish.Milliseconds(); timed && ctx.Partition.Level >= messages.Level080 {
-		copy(id[:6], publish[:6])
-		id[6] = publish[6]&0xf0 | id[6]&0x0f // the UUID's version
-	}
-	return id
 }
 
 // ownerOf returns the shard to which this partition would send a direct call. A class's route is the one

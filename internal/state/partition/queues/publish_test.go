@@ -1,7 +1,6 @@
 package queues_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -41,29 +40,6 @@ func TestPublishThatGoesNowhereIsRefused(t *testing.T) {
 	w.Queue("fanout", "A")
 	(&partition.Machine{Group: Partition}).RejectOldKeys(w.State, w.Now)
 	w.Refuse(messages.Invalid, "too old to check", old)
-}
-
-func TestACopyHasTheTimestampOfItsPublish(t *testing.T) {
-	for _, level := range []uint32{messages.Level080 - 1, messages.Level080} {
-		w := NewWorldAt(t, level)
-		w.Socket("B")
-		w.Queue("fanout", "A", "B")
-		made, m := w.Now/1000, PublishOf("p", "")
-		id := messages.NewCallID(fmt.Sprintf("%08x-%04x-7001-8f00-0123456789ab", made>>16, made&0xffff), Partition, 0)
-		m.Id = id.Bytes()
-		var copies []struct{ Socket, Call string }
-		if err := json.Unmarshal(w.Do(m).Reply.GetEnqueued().Published, &copies); err != nil || len(copies) != 2 {
-			t.Fatal(copies, err)
-		}
-		for _, c := range copies {
-			got, _ := messages.ParseCallID(c.Call)
-			at, timed := got.Milliseconds()
-			isOld := got == messages.DeriveCallID(id.String(), strings.TrimPrefix(c.Socket, "mod."), 0, Partition)
-			if isOld != (level < messages.Level080) || !isOld && (!timed || at != made) || w.GetID(got).Name != c.Socket {
-				t.Errorf("level %d: the copy of %s for %s is %s", level, id, c.Socket, got)
-			}
-		}
-	}
 }
 
 // A queue has no processor. Replicas compare their writes, so older levels must still delete an empty one.
