@@ -186,14 +186,17 @@ func httpItems(t *trial) (int, error) {
 
 func httpFile(function string) job {
 	return func(t *trial) (int, error) {
-		file, openErr := os.Open(t.path("file"))
-		defer file.Close()
-		saved, createErr := os.Create(t.path("file.copy"))
-		defer saved.Close()
-		if err := errors.Join(openErr, createErr); err != nil {
+		file, err := os.Open(t.path("file"))
+		if err != nil {
 			return 0, err
 		}
-		_, err := t.post(saved, "/go/go."+function, file, "Content-Type", "text/csv")
+		defer file.Close()
+		saved, err := os.Create(t.path("file.copy"))
+		if err != nil {
+			return 0, err
+		}
+		defer saved.Close()
+		_, err = t.post(saved, "/go/go."+function, file, "Content-Type", "text/csv")
 		size, seekErr := saved.Seek(0, io.SeekEnd)
 		return int(size >> 20), errors.Join(err, seekErr)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -168,7 +169,7 @@ func (t *Transport) store(members []*member) (ok bool) {
 	for i, result := range response.Results {
 		if result.Error == nil {
 			members[i].id = result.ID
-		} else if kinds[result.Error.Kind] == ErrUnreachable && !storedNothing(result.Error.Err(0)) {
+		} else if errors.Is(kinds[result.Error.Kind], ErrUnreachable) && !storedNothing(result.Error.Err(0)) {
 			members[i].uncertain, ok = true, false
 		}
 	}
