@@ -67,11 +67,17 @@ func TestHeldResultsArriveTogetherAndInOrder(t *testing.T) {
 				for i, hold := range []time.Duration{maxHold, minHold, maxHold} {
 					w.wake(want[i], hold)
 				}
-				if synctest.Wait(); len(got) > 0 {
-					t.Fatalf("%d results were not held", len(got))
+				arrived := func() notified {
+					synctest.Wait()
+					w.mu.Lock() // the timer appends under this lock
+					defer w.mu.Unlock()
+					return slices.Clone(got)
 				}
-				if end(w); !slices.Equal(got, want) {
-					t.Errorf("got %v, want %v", got, want)
+				if n := len(arrived()); n > 0 {
+					t.Fatalf("%d results were not held", n)
+				}
+				if end(w); !slices.Equal(arrived(), want) {
+					t.Errorf("got %v, want %v", arrived(), want)
 				}
 			})
 		})
