@@ -46,7 +46,9 @@ func (d *Durable) Patched(name string) bool {
 }
 
 func (d *Durable) describePatches(t *turnChanges) {
-	t.Patches = d.patches
+	if t.Patches = d.patches; len(d.branches) == 0 {
+		return
+	}
 	for _, name := range slices.Sorted(maps.Keys(d.branches)) {
 		if d.branches[name] {
 			t.NewBranches = append(t.NewBranches, name)

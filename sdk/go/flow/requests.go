@@ -92,7 +92,7 @@ func (d *Durable) record(r *request, line string) *future {
 
 // digest must never change, because stored journals contain its results.
 func (r *request) digest() string {
-	text := []byte(r.Kind + "\n" + r.Target)
+	text := append(append(append(make([]byte, 0, 128), r.Kind...), '\n'), r.Target...)
 	if r.of != nil {
 		text = fmt.Appendf(text, "%s\n%d", r.of.Digest, r.of.Ordinal)
 	}
@@ -116,7 +116,7 @@ func (r *request) digest() string {
 		text = append(append(text, '\n'), canonical(r.input)...)
 	}
 	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:16])
+	return string(hex.AppendEncode(make([]byte, 0, 32), sum[:16]))
 }
 
 // canonical sorts the members of objects, and removes the call from the URL of each stored blob.

@@ -128,8 +128,9 @@ func (d *Durable) commit(out any, err error, limit int) ([]byte, error) {
 
 // conclude records how the function has ended. The round ends after its steps have.
 func (d *Durable) conclude(result []byte, err error) {
-	end := &ending{response: responseOf(result, err), snoozed: errors.As(err, new(snoozeError))}
-	switch remote := new(RemoteError); {
+	end := &ending{response: responseOf(result, err), snoozed: err != nil && errors.As(err, new(snoozeError))}
+	var remote *RemoteError
+	switch {
 	case d.cancelled && errors.Is(err, ErrCancelled):
 		end.response = wire.Response{Outcome: wire.Cancelled}
 	case errors.As(err, &remote):
@@ -238,22 +239,22 @@ func (d *Durable) deadline() int64 {
 
 // respond returns the response for a new turn, and whether the round continues after it.
 func (d *Durable) respond() (response wire.Response, continues bool) {
-	t := &turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies, Discarded: d.misfits, Accepted: d.checks.takeAccepted()}
+	t := turnChanges{Runtime: runtimeName, Version: d.version, Items: d.items, Replies: d.replies, Discarded: d.misfits, Accepted: d.checks.takeAccepted()}
 	if d.defers {
 		t.Runtime += runnerSuffix
 	}
-	d.describePatches(t)
+	d.describePatches(&t)
 	requests, c := d.takeRequests(), changes{}
 	t.More = len(d.unsent) > 0
 	if continues = d.end == nil || d.openSteps > 0 || t.More; continues {
 		response.Outcome = wire.Suspended
-		d.describeWait(t)
+		d.describeWait(&t)
 	} else {
 		response, c = d.end.response, d.end.changes
-		d.describeEnd(t)
+		d.describeEnd(&t)
 	}
-	c.Requests, c.turnChanges = requests, t
-	response.Changes = mustMarshal(&c)
+	c.Requests = requests
+	response.Changes = marshalTurn(&c, &t)
 	return response, continues
 }
 
@@ -264,11 +265,15 @@ func (d *Durable) takeRequests() (taken []*request) {
 		if size += sizeOf(f.request.Args); len(taken) == maxRequests || len(taken) > 0 && size > maxStored {
 			break
 		}
-		r := *f.request
+		r := f.request
+		if r.Args != nil { // markSent frees them
+			copied := *r
+			r = &copied
+		}
 		r.Awaited = slices.Contains(d.blocked, f)
 		r.setNumber(d.lastRequest + 1)
 		d.markSent(f, r.Number)
-		taken = append(taken, &r)
+		taken = append(taken, r)
 	}
 	d.unsent = slices.Delete(d.unsent, 0, len(taken))
 	return taken

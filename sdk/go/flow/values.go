@@ -75,6 +75,9 @@ func encode(blobs blobStore, what string, v any, limit int) (raw, error) {
 
 // encodeFor is encode for a known reader. Unless that is anyLanguage, v must be a pointer.
 func encodeFor(by reader, blobs blobStore, what string, v any, limit int) (raw, error) {
+	if text := schema.MarshalScalar(v); text != nil && len(text) <= limit { // it can lose nothing, and has no blobs
+		return text, nil
+	}
 	if err := checkExported(what, reflect.TypeOf(v)); err != nil {
 		return nil, err
 	}
@@ -97,7 +100,7 @@ func encodeFor(by reader, blobs blobStore, what string, v any, limit int) (raw, 
 
 // decode is the reverse of encode. An empty text leaves v unchanged.
 func decode(blobs blobStore, what string, text []byte, v any) (err error) {
-	if len(text) == 0 {
+	if len(text) == 0 || schema.UnmarshalScalar(text, v) {
 		return nil
 	}
 	// Bytes cannot read a stored blob by itself.

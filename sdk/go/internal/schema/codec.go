@@ -98,6 +98,7 @@ type route struct {
 	codec            *Codec
 	encodes, decodes bool // a codec may apply to the value or to one of its parts
 	binary           bool // see reachesBinary
+	static           bool // see isStatic
 
 	// The remaining fields describe a struct.
 	fields  []field
@@ -110,6 +111,7 @@ func routeOf(t reflect.Type) *route {
 		return r.(*route)
 	}
 	r := &route{codec: codecOf(t), encodes: reachesCodec(t, true, map[reflect.Type]bool{}), decodes: reachesCodec(t, false, map[reflect.Type]bool{})}
+	r.static = isStatic(t, map[reflect.Type]bool{})
 	if r.binary = reachesBinary(t, map[reflect.Type]bool{}); t.Kind() == reflect.Struct && r.codec == nil {
 		r.addFields(t)
 	}

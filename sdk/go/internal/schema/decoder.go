@@ -2,6 +2,7 @@ package schema
 
 import (
 	"bytes"
+	"encoding"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,15 +18,34 @@ func Unmarshal(text []byte, v any) error {
 }
 
 func unmarshalPlain(text []byte, v any) error {
-	switch v.(type) {
-	case *int, *int64, *float64, *bool, *string: // these need no UseNumber, and a Decoder is slow to create
-		if json.Unmarshal(text, v) == nil {
-			return nil
+	// A Decoder copies the text, and scans it once more.
+	if v != nil && routeOf(reflect.TypeOf(v)).static {
+		if err := json.Unmarshal(text, v); err == nil || json.Valid(text) {
+			return err
 		}
 	}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()
 	return d.Decode(v)
+}
+
+// isStatic reports whether a type has no interface and no method for decoding, at any depth. Such a type
+// needs no UseNumber, and cannot keep or change its text.
+func isStatic(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] || t == timeType {
+		return true
+	}
+	seen[t] = true
+	if _, streams := reflect.PointerTo(t).MethodByName("UnmarshalJSONFrom"); streams || t.Kind() == reflect.Interface ||
+		implements[json.Unmarshaler](t) || implements[encoding.TextUnmarshaler](t) {
+		return false
+	}
+	for i := 0; t.Kind() == reflect.Struct && i < t.NumField(); i++ {
+		if !isStatic(t.Field(i).Type, seen) {
+			return false
+		}
+	}
+	return (t.Kind() != reflect.Map || isStatic(t.Key(), seen)) && (!hasElem(t) || isStatic(t.Elem(), seen))
 }
 
 func (h decodeHook) decode(text []byte, v reflect.Value) error {

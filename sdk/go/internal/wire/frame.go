@@ -123,7 +123,8 @@ func (f Frame) Call() Call {
 	const header, targetHeader = 8 + 36 + 36 + 4, 4 + 2 + 4*2
 	target := f.Body[header:][:binary.BigEndian.Uint32(f.Body[header-4:])]
 	number := func(at int) int { return int(binary.BigEndian.Uint16(target[at:])) }
-	ids, names := string(f.Body[8:header-4]), string(target[targetHeader:])
+	texts := string(f.Body[8 : header+len(target)])
+	ids, names := texts[:2*36], texts[header-8+targetHeader:]
 	c := Call{Seq: f.Seq(), ID: ids[:36], Tracking: ids[36:], Function: names[:number(4)], Arguments: Elements(f.Body[header+len(target):]),
 		Attempt: int(binary.BigEndian.Uint32(target)), Tries: number(6), MaxRetries: number(12)}
 	c.Socket, c.Trace, _ = strings.Cut(names[number(4):], "\x00")
@@ -136,38 +137,47 @@ func (f Frame) Call() Call {
 }
 
 // Elements splits a valid JSON array that is not empty. It is several times as fast as decoding it.
-func Elements(array []byte) [][]byte { return AppendElements(make([][]byte, 0, 4), array) }
+func Elements(array []byte) [][]byte {
+	elements := make([][]byte, 0, 4)
+	for start := 1; start < len(array); {
+		end := start + untilDelimiter(array[start:])
+		elements, start = append(elements, array[start:end]), end+1
+	}
+	return elements
+}
 
-// AppendElements is like [Elements], but appends to a slice.
-func AppendElements(elements [][]byte, array []byte) [][]byte {
-	start, depth := 1, 0
-	for i := 1; i < len(array)-1; i++ {
-		switch array[i] {
+// ValueLength returns the length of the value at the start of a text, which is a part of valid JSON.
+func ValueLength(text []byte) int {
+	n := untilDelimiter(text)
+	for n > 0 && text[n-1] <= ' ' {
+		n--
+	}
+	return n
+}
+
+// untilDelimiter returns the position of the comma or bracket that follows a value, or the text's length.
+func untilDelimiter(text []byte) int {
+	for i, depth := 0, 0; i < len(text); i++ {
+		switch text[i] {
 		case '"':
-			i = closingQuote(array, i)
+			i = ClosingQuote(text, i)
 		case '[', '{':
 			depth++
 		case ']', '}':
-			depth--
+			if depth--; depth < 0 {
+				return i
+			}
 		case ',':
 			if depth == 0 {
-				elements, start = append(elements, array[start:i]), i+1
+				return i
 			}
 		}
 	}
-	return append(elements, array[start:len(array)-1])
+	return len(text)
 }
 
-// closingQuote returns the end of the JSON string that starts at i.
-func closingQuote(text []byte, i int) int {
-	const short = 16 // bytes, for which a loop is faster than a search
-	for end := i + short; i < end; {
-		if i++; text[i] == '"' {
-			return i
-		} else if text[i] == '\\' {
-			i++
-		}
-	}
+// ClosingQuote returns the end of the JSON string that starts at i.
+func ClosingQuote(text []byte, i int) int {
 	for {
 		n := bytes.IndexByte(text[i+1:], '"')
 		if n < 0 {
@@ -180,6 +190,14 @@ func closingQuote(text []byte, i int) int {
 		}
 		if escapes%2 == 0 {
 			return i
+		}
+		// A loop is faster than a search in a string with many quotes.
+		for end := i + 16; i < end; {
+			if i++; text[i] == '"' {
+				return i
+			} else if text[i] == '\\' {
+				i++
+			}
 		}
 	}
 }
@@ -194,20 +212,24 @@ type Response struct {
 
 // Respond buffers the frames that end an attempt.
 func (l *Link) Respond(seq uint64, started time.Time, r Response) {
+	ended := time.Now()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var buffer [64]byte
 	if r.Changes != nil {
-		l.Buffer(frameChanges, Uint64(seq), r.Changes)
+		l.write(frameChanges, binary.BigEndian.AppendUint64(buffer[:0], seq), r.Changes)
 	}
-	head := make([]byte, 1, 64)
-	for _, n := range [...]uint64{seq, uint64(started.UnixNano()), uint64(time.Now().UnixNano())} {
+	head := append(buffer[:0], 0)
+	for _, n := range [...]uint64{seq, uint64(started.UnixNano()), uint64(ended.UnixNano())} {
 		head = binary.BigEndian.AppendUint64(head, n)
 	}
 	if r.Outcome == OK && len(r.Log) == 0 {
-		l.Buffer(frameResult, head, r.Result)
+		l.write(frameResult, head, r.Result)
 		return
 	}
 	head = append(head, byte(r.Outcome))
 	for _, n := range [7]int{len(r.Result), len(r.Log), len(r.Types), len(r.Message), len(r.Traceback)} {
 		head = binary.BigEndian.AppendUint32(head, uint32(n))
 	}
-	l.Buffer(frameDone, head, r.Result, r.Log, []byte(r.Types+r.Message+r.Traceback))
+	l.write(frameDone, head, r.Result, r.Log, []byte(r.Types+r.Message+r.Traceback))
 }

@@ -55,13 +55,18 @@ func (l *Link) Read() (Frame, error) {
 
 // Buffer adds a frame to the next write.
 func (l *Link) Buffer(frameType byte, parts ...[]byte) {
-	size := 1
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.write(frameType, nil, parts...)
+}
+
+// write is like Buffer, but the caller holds l.mu. Unlike the parts, head can stay on the stack.
+func (l *Link) write(frameType byte, head []byte, parts ...[]byte) {
+	size := 1 + len(head)
 	for _, p := range parts {
 		size += len(p)
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	_, _ = l.out.Write(append(binary.BigEndian.AppendUint32(l.out.AvailableBuffer(), uint32(size)), frameType))
+	_, _ = l.out.Write(append(append(binary.BigEndian.AppendUint32(l.out.AvailableBuffer(), uint32(size)), frameType), head...))
 	for _, p := range parts {
 		_, _ = l.out.Write(p)
 	}
