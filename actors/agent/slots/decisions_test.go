@@ -133,7 +133,7 @@ func TestDecisionsOfAnOwner(t *testing.T) {
 	var on *slotStage
 	newOwner := func(s *slotStage) *owner {
 		on = s
-		return &owner{system: s.crew.system, workers: s, slot: s.Self(), worker: s.handle(true), fed: []work{{}}, begun: true}
+		return &owner{system: s.crew.system, workers: s, slot: s.Self(), worker: s.handle(true), fed: []fedWork{{}}, begun: true}
 	}
 	checkSlotDecision(t, "its worker can be exchanged", newOwner, func(o *owner) bool {
 		o.start(on)

@@ -56,7 +56,7 @@ func (e *executor) feed(c actor.Context) {
 	}
 	e.loader.refuseTooLarge(c)
 	depth := e.depth()
-	works := make([]work, 0, max(0, min(depth, e.queue.len())-e.queue.fed))
+	f := feeds.Get().(*feed)
 	for ; e.queue.fed < min(depth, e.queue.len()); e.queue.fed++ {
 		l := e.queue.next()
 		if l.awaitsRestart || e.worker.reachedLimit() || e.reading.holdsBack(l) || e.home.awaitsWrite() || !e.loader.prepared(c, l) {
@@ -72,11 +72,14 @@ func (e *executor) feed(c actor.Context) {
 		if e.queue.fed == 0 {
 			e.queue.since = time.Now()
 		}
-		works = append(works, e.loader.workOf(l))
+		f.works = append(f.works, e.loader.workOf(l))
 	}
-	if len(works) > 0 {
+	if len(f.works) == 0 {
+		f.recycle()
+	} else {
 		e.queue.settled = false
-		c.Send(e.worker.owner, &feed{e.worker.generation, works, e.job.Limits, e.fenceDeadline()})
+		f.generation, f.bounds, f.fence = e.worker.generation, e.job.Limits, e.fenceDeadline()
+		c.Send(e.worker.owner, f)
 		if e.job.Limits.Calls > 0 {
 			e.worker.prestartSuccessor()
 		}

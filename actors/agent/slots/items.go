@@ -279,7 +279,7 @@ func (o *owner) forwardAppends(c actor.Context, frames []contract.Append) {
 
 // appended lets the waiting runner continue.
 func (o *owner) appended(c actor.Context, m *appended) {
-	if m.generation != o.generation || len(o.fed) == 0 || o.fed[0].attempt() != m.attempt {
+	if m.generation != o.generation || len(o.fed) == 0 || o.fed[0].attempt != m.attempt {
 		return
 	}
 	if o.timeLeft > 0 {

@@ -3,6 +3,8 @@ package slots
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -40,7 +42,7 @@ type owner struct {
 	reaped     chan struct{}   // closed when the worker's processes are gone
 	cause      cause           // why the worker is being ended
 	worked     bool            // it has finished a call
-	fed        []work          // unanswered, in order; the first is running
+	fed        []fedWork       // unanswered, in order; the first is running
 	sending    []contract.Work // reused by each feed
 	begun      bool            // the first of them, as far as the worker has told
 	disarm     func()          // of the running call's time limit
@@ -69,11 +71,29 @@ type work struct {
 	taken func()        // to be called when the worker has read it, or never will; nil: nobody cares
 }
 
+// fedWork is what an owner remembers of a work that has no response yet.
+type fedWork struct {
+	attempt    attempt
+	limit      time.Duration
+	taken      func()
+	startsLate bool
+}
+
+// feeds holds the feeds that owners have handled. Their works are large, and every call needs one.
+var feeds = sync.Pool{New: func() any { return new(feed) }}
+
+// recycle ends the use of a feed.
+func (f *feed) recycle() {
+	clear(f.works)
+	f.works = f.works[:0]
+	feeds.Put(f)
+}
+
 // What a slot tells its owner. A feed for an earlier worker is ignored.
 type (
 	feed struct {
 		generation uint64
-		works      []work // the owner's to keep
+		works      []work
 		bounds     workerpool.Limits
 		fence      time.Time // when the worker must be killed, or zero
 	}
@@ -146,6 +166,7 @@ func (o *owner) Receive(c actor.Context) {
 		o.kill()
 	case *feed:
 		o.feed(c, m)
+		m.recycle()
 	case *recall:
 		if m.generation == o.generation {
 			c.Send(o.slot, &recalled{o.generation, o.recall(c)})
@@ -182,9 +203,9 @@ func (o *owner) Receive(c actor.Context) {
 	}
 }
 
-func (w *work) attempt() attempt { return attempt{w.Call, w.Attempt} }
+func (w *work) read() { fedWork{taken: w.taken}.read() }
 
-func (w *work) read() {
+func (w fedWork) read() {
 	if w.taken != nil {
 		w.taken()
 	}
@@ -226,16 +247,22 @@ func (o *owner) feed(c actor.Context, f *feed) {
 		return
 	}
 	o.setFence(f.fence)
+	idle := len(o.fed) == 0
+	o.fed = slices.Grow(o.fed, len(f.works))
+	for i := range f.works {
+		w := &f.works[i]
+		o.fed = append(o.fed, fedWork{attempt{w.Call, w.Attempt}, w.limit, w.taken, o.startsLate(w)})
+	}
 	if o.cause != crashed { // it is being ended: they are for the next worker
-		o.fed = append(o.fed, f.works...)
 		return
 	}
 	some := o.sending[:0]
-	for i, w := range f.works {
-		some = append(some, w.Work)
-		if some[i].TimeLimit = w.limit; w.limit > 0 && i+len(o.fed) == 0 && !o.startsLate(&w) {
-			some[i].LimitStart = time.Now().UnixMicro()
-		}
+	for i := range f.works {
+		some = append(some, f.works[i].Work)
+		some[i].TimeLimit = f.works[i].limit
+	}
+	if idle && len(some) > 0 && o.fed[0].limit > 0 && !o.fed[0].startsLate {
+		some[0].LimitStart = time.Now().UnixMicro()
 	}
 	if err := o.worker.Send(some...); err != nil {
 		o.system.Log.Warn("cannot send calls to the worker", "actor", c.Self().Id, "error", err)
@@ -243,23 +270,18 @@ func (o *owner) feed(c actor.Context, f *feed) {
 	}
 	clear(some)
 	o.sending = some
-	for i := range f.works {
-		f.works[i].Arguments, f.works[i].State, f.works[i].Turn = nil, nil, nil // with the worker now
+	if idle {
+		o.Limits, o.begun = f.bounds, false
+		o.arm(c)
+		o.measure(c)
 	}
-	if len(o.fed) > 0 {
-		o.fed = append(o.fed, f.works...)
-		return
-	}
-	o.fed, o.Limits, o.begun = f.works, f.bounds, false
-	o.arm(c)
-	o.measure(c)
 }
 
 // arm sets the time limit of the running call, which is the first unanswered. A worker that shares processes may have to
 // wait for one, which can take longer than a call may.
 func (o *owner) arm(c actor.Context) {
 	o.stopTimer()
-	if len(o.fed) > 0 && o.fed[0].limit > 0 && (o.begun || !o.startsLate(&o.fed[0])) {
+	if len(o.fed) > 0 && o.fed[0].limit > 0 && (o.begun || !o.fed[0].startsLate) {
 		o.startTimer(c, o.fed[0].limit)
 	}
 }
@@ -328,9 +350,9 @@ func (o *owner) events(c actor.Context, some []contract.Event) {
 		case contract.Ready:
 			o.ready(c)
 		case contract.Begun:
-			if len(o.fed) > 0 && o.fed[0].attempt() == (attempt{e.Call, e.Attempt}) {
+			if len(o.fed) > 0 && o.fed[0].attempt == (attempt{e.Call, e.Attempt}) {
 				o.fed[0].read()
-				if o.begun = true; o.startsLate(&o.fed[0]) {
+				if o.begun = true; o.fed[0].startsLate {
 					o.arm(c)
 				}
 			}
@@ -392,7 +414,7 @@ func (o *owner) told(c actor.Context, ended []*contract.Done) {
 
 // finish says whether an attempt that has ended was the running one.
 func (o *owner) finish(c actor.Context, e *contract.Done) bool {
-	if len(o.fed) == 0 || o.fed[0].attempt() != (attempt{e.Call, e.Attempt}) {
+	if len(o.fed) == 0 || o.fed[0].attempt != (attempt{e.Call, e.Attempt}) {
 		o.system.Log.Warn("worker returned a result for an unexpected call", "actor", c.Self().Id, "call", e.Call, "attempt", e.Attempt)
 		o.worker.Kill()
 		return false
@@ -404,7 +426,7 @@ func (o *owner) finish(c actor.Context, e *contract.Done) bool {
 		}
 	}
 	o.fed[0].read()
-	o.fed[0] = work{}
+	o.fed[0] = fedWork{}
 	if o.fed = o.fed[1:]; len(o.fed) == 0 {
 		o.fed = nil
 	}
@@ -432,7 +454,7 @@ func (o *owner) fail(c actor.Context, e contract.Exited) {
 	}
 	if passed(o.fence) && len(o.fed) > 0 {
 		o.system.Log.Warn("killed a running call, because this node could not reach the partition's leader within --lost-after",
-			"event", "calls_fenced", "processor", o.processor, "call", o.fed[0].Call.String(), "attempt", o.fed[0].Attempt)
+			"event", "calls_fenced", "processor", o.processor, "call", o.fed[0].attempt.call.String(), "attempt", o.fed[0].attempt.number)
 	}
 	// A Celery worker exits between calls when it exceeds worker_max_memory_per_child.
 	retired := o.env.App == messages.AppCelery && o.worked && (!o.begun || len(o.fed) == 0)

@@ -69,7 +69,7 @@ func TestTimeLimitExcludesTheWaitForAProcess(t *testing.T) {
 func TestOnlyIdleWorkersWithExitHooksStopGracefully(t *testing.T) {
 	onSlotStage(t, func(s *slotStage) {
 		app := messages.Environment{App: "flow"}
-		for o, want := range map[*owner]string{{}: "kill", {env: app}: "terminate", {env: messages.Environment{Root: "."}}: "terminate", {env: app, fed: []work{{}}}: "kill"} {
+		for o, want := range map[*owner]string{{}: "kill", {env: app}: "terminate", {env: messages.Environment{Root: "."}}: "terminate", {env: app, fed: []fedWork{{}}}: "kill"} {
 			o.system, o.worker = s.crew.system, s.handle(true)
 			o.kill()
 			s.Expect(stagetest.Words(o.env.App, o.env.Root, len(o.fed)), "process: "+want)

@@ -57,7 +57,7 @@ func (f function) arguments(w http.ResponseWriter, r *http.Request) (*messages.A
 	case r.ContentLength > messages.MaxValue:
 		return nil, &http.MaxBytesError{Limit: messages.MaxValue}
 	}
-	body, err := io.ReadAll(http.MaxBytesReader(w, io.NopCloser(unread), messages.MaxValue))
+	body, err := readAll(http.MaxBytesReader(w, io.NopCloser(unread), messages.MaxValue), r.ContentLength)
 	if err != nil {
 		return nil, err
 	}
@@ -70,6 +70,19 @@ func (f function) arguments(w http.ResponseWriter, r *http.Request) (*messages.A
 		return nil, err
 	}
 	return f.withQuery(r, arguments)
+}
+
+// maxReserved limits the memory that is allocated for a body before it arrives.
+const maxReserved = 16 << 10
+
+// readAll is like io.ReadAll, but allocates only once for a small body of the expected size.
+func readAll(r io.Reader, expected int64) ([]byte, error) {
+	if expected < bytes.MinRead || expected > maxReserved {
+		return io.ReadAll(r)
+	}
+	body := bytes.NewBuffer(make([]byte, 0, expected+bytes.MinRead))
+	_, err := body.ReadFrom(r)
+	return body.Bytes(), err
 }
 
 // withQuery adds the arguments in the query to those of the body.

@@ -98,11 +98,18 @@ type requestFrame struct {
 	Optional  bool              `json:"optional"`
 }
 
-func decodeChanges(text []byte) (c *messages.Changes, err error) {
+func decodeChanges(text []byte) (*messages.Changes, error) {
 	open, base := cutBase(text)
 	if state, ok := onlyState(open); ok {
 		return &messages.Changes{State: state, Base: base}, nil
 	}
+	if c, ok := scanUsualTurn(text); ok {
+		return c, nil
+	}
+	return unmarshalChanges(text)
+}
+
+func unmarshalChanges(text []byte) (c *messages.Changes, err error) {
 	var f changesFrame
 	if err := json.Unmarshal(text, &f); err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ func AppendContext(b []byte, w *contract.Work) []byte {
 	step := w.Turn.GetStep()
 	if step != nil {
 		b = appendString(append(member(b, "step"), `{"name":`...), step.Name)
-		b = stringMember(b, "parent", messages.CallIDFrom(step.Parent).String())
+		b = append(messages.CallIDFrom(step.Parent).Append(append(b, `,"parent":"`...)), '"')
 		b = stringMember(b, "kind", functionKinds[step.Kind])
 		b = appendTags(b, step.Tags, step.RunTags)
 		b = append(intMember(b, "request", int64(step.Request)), '}')

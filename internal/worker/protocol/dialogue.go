@@ -40,6 +40,7 @@ type Dialogue struct {
 	mu     sync.Mutex
 	next   uint64 // sequence number of the next work
 	sent   []Sent // works without an answer, oldest first
+	store  []Sent // the memory of sent, which moves through it
 	taken  int    // of them, those that were taken back
 	holes  int    // the entries of sent that are only placeholders
 	over   bool   // takes no more works
@@ -109,6 +110,7 @@ func (d *Dialogue) Send(works ...contract.Work) error {
 		}
 	}
 	first := len(d.sent)
+	d.reserve(room)
 	for i := range works[:room] {
 		w := &works[i]
 		stays := d.FewMarks && len(d.sent) == 0 && d.next > 0 // it waits neither for a call nor for the import
@@ -124,6 +126,20 @@ func (d *Dialogue) Send(works ...contract.Work) error {
 		err = Refused(works[room:], messages.Exhausted, "the worker is busy: it already has %d calls", MaxSent)
 	}
 	return err
+}
+
+// reserve lets d.sent take n more works without an allocation.
+func (d *Dialogue) reserve(n int) {
+	needed := len(d.sent) + n
+	if needed <= cap(d.sent) {
+		return
+	}
+	if len(d.store) < 2*needed || len(d.store) > max(8*needed, 64) {
+		d.store = make([]Sent, 3*needed)
+	}
+	kept := copy(d.store, d.sent)
+	clear(d.store[kept:])
+	d.sent = d.store[:kept]
 }
 
 // Refused says why the first of some works is not sent.
