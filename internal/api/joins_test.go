@@ -30,3 +30,23 @@ func TestCallsJoinOnlyRunsThatTheirSenderSees(t *testing.T) {
 		}
 	}
 }
+
+// A lost partition may have another user's calls in a run that looks new.
+func TestOnlyVisibleRunsCanBeJoinedWhileAPartitionIsLost(t *testing.T) {
+	s := access(t, []string{"RUN_TASK sample.emit_one"})
+	send := func(run string) (int, string) {
+		return s.post("Tasks/Submit", `{"socket": "sample.emit_one", "data": "{\"one\": 1}", "tracking": "`+run+`"}`, tokenOf("right"))
+	}
+	call, _ := messages.ParseCallID(s.call)
+	own, unknown := messages.NewCallID("own", call.Partition(), 0).String(), messages.NewCallID("unknown", call.Partition(), 0).String()
+	if status, body := send(own); status != 200 {
+		t.Fatalf("a new run: %d %s", status, body)
+	}
+	s.Lose(3-call.Partition(), true)
+	if status, body := send(unknown); status != 503 || !strings.Contains(body, "has no quorum") {
+		t.Errorf("a run that looks new: %d %s", status, body)
+	}
+	if status, body := send(own); status != 200 {
+		t.Errorf("the sender's own run: %d %s", status, body)
+	}
+}

@@ -248,3 +248,72 @@ func TestStoredValuesAreReviewedOnlyOnCurrentReplicas(t *testing.T) {
 		t.Errorf("the verdict is %v", verdict)
 	}
 }
+
+// submitWorkflow submits a workflow, and returns its ID and the other partition of two.
+func submitWorkflow(t *testing.T, s loadedShop, document string) (string, messages.GroupID) {
+	t.Helper()
+	sent, err := s.Tasks.Submit(s.Within(), connect.NewRequest(&messages.RunRequest{Workflow: document, Data: new("[1]")}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	id, _ := messages.ParseCallID(sent.Msg.Id)
+	return sent.Msg.Id, 3 - id.Partition()
+}
+
+func TestAListReportsAnOutageThatTheNodeHasNotNoticed(t *testing.T) {
+	s := newLoadedShop(t, 2)
+	s.Lose(2, false)
+	list, err := s.Tasks.ListCalls(s.Within(), connect.NewRequest(&messages.ListCallsRequest{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if asOf := list.Msg.AsOf; len(asOf) != 2 || asOf[0].Index == 0 || asOf[1].Index != 0 {
+		t.Errorf("the list is as of %v, want an index only for partition 1", asOf)
+	}
+}
+
+func TestAWorkflowsTreeHasANoticeWhileAShardIsLost(t *testing.T) {
+	// The tree of a running map comes from a list, which finds an outage before the node does.
+	for document, isKnown := range map[string]bool{`{"event": "a"}`: true, `{"map": {"event": "a"}}`: false} {
+		s := newLoadedShop(t, 2)
+		id, other := submitWorkflow(t, s, document)
+		request, notice := fmt.Sprintf(`{"id": %q}`, id), other.Name()+" has no quorum, so its latest calls may be missing"
+		if text := s.must("Workflows/Get", request); strings.Contains(text, "quorum") {
+			t.Errorf("%s before the outage: %s", document, text)
+		}
+		s.Lose(other, isKnown)
+		if text := s.must("Workflows/Get", request); strings.Count(text, notice) != 1 {
+			t.Errorf("%s during the outage: %s", document, text)
+		}
+	}
+}
+
+// A lost shard may have a step, or a nested workflow that waits for an event.
+func TestWorkflowRequestsFailIfALostShardCouldChangeTheirOutcome(t *testing.T) {
+	for _, isKnown := range []bool{true, false} {
+		s := newLoadedShop(t, 2)
+		id, other := submitWorkflow(t, s, `{"pipeline": [{"event": "now"}, {"event": "later"}, {"event": "last"}]}`)
+		for _, c := range []struct {
+			method, fields string
+			during, after  int
+		}{
+			{"Workflows/Get", `"steps": true`, 503, 200},
+			{"Workflows/GetQuestion", `"event": "later"`, 503, 400},
+			{"Workflows/GetQuestion", `"event": "now"`, 200, 200},
+			{"Workflows/Answer", `"event": "last", "data": "1"`, 503, 200},
+			{"Workflows/Answer", `"event": "now", "data": "1"`, 200, 0},
+		} {
+			request := fmt.Sprintf(`{"id": %q, %s}`, id, c.fields)
+			s.Lose(other, isKnown)
+			if status, _, text := s.Post(c.method, request); status != c.during || status == 503 && !strings.Contains(text, "has no quorum") {
+				t.Errorf("%s %s, with a known outage %t: %d %s", c.method, c.fields, isKnown, status, text)
+			}
+			if s.Restore(other); c.after == 0 {
+				continue
+			}
+			if status, _, text := s.Post(c.method, request); status != c.after {
+				t.Errorf("%s %s after the outage: %d %s", c.method, c.fields, status, text)
+			}
+		}
+	}
+}

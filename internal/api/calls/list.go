@@ -2,6 +2,7 @@ package calls
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"connectrpc.com/connect"
@@ -56,7 +57,7 @@ func (s *Service) list(ctx context.Context, m *messages.ListCallsRequest, needsQ
 	}
 	response := &messages.ListCallsResponse{Total: pages.total(), AtGates: pages.atGates(), UnderWay: pages.underWay(), AsOf: pages.asOf()}
 	for _, position := range response.AsOf {
-		if s.sockets.IsLost(messages.GroupID(position.Group)) { // the replica may lack some calls
+		if group := messages.GroupID(position.Group); s.sockets.IsLost(group) || slices.Contains(pages.leaderless, group) { // the replica may lack some calls
 			position.Index = 0
 		}
 	}
@@ -101,20 +102,41 @@ func (s *Service) startMerge(ctx, bounded context.Context, m *messages.ListCalls
 	} else if m.PageToken == "" {
 		latest = s.listPositions(bounded, groups)
 	}
-	return newMerge(s.cluster, query, groups, begin, append(latest, m.After...)), nil
+	pages := newMerge(s.cluster, query, groups, begin, append(latest, m.After...))
+	pages.leaderless = withoutIndex(latest)
+	return pages, nil
 }
 
-// InRun says whether a run has calls among those that a sight shows; nil: all.
+// InRun reports whether a run has calls that a sight shows. A nil sight shows all calls. Any replica can prove
+// that a call exists, but InRun needs a quorum in each partition to report that there is none.
 func (s *Service) InRun(ctx context.Context, run string, sight *messages.Sight) (bool, error) {
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
-	groups, err := s.reads.Partitions(bounded)
-	if err != nil {
-		return false, err
-	}
 	query := &messages.ListCallsRequest{Tracking: run, Sight: sight, NoTotal: true}
-	found, err := newMerge(s.cluster, query, groups, nil, nil).take(bounded, 1, false)
-	return len(found) > 0, err
+	for _, needsQuorums := range []bool{false, true} {
+		pages, err := s.mergeAll(bounded, query, needsQuorums)
+		if err != nil {
+			return false, err
+		}
+		if found, err := pages.take(bounded, 1, false); err != nil || len(found) > 0 {
+			return len(found) > 0, err
+		}
+	}
+	return false, nil
+}
+
+// mergeAll returns the merge of all partitions for a query that needs no checks. With needsQuorums, it includes every
+// acknowledged call, or fails. Otherwise it reads any replica.
+func (s *Service) mergeAll(ctx context.Context, query *messages.ListCallsRequest, needsQuorums bool) (*merge, error) {
+	groups, err := s.reads.Partitions(ctx)
+	var latest []*messages.Position
+	if err == nil && needsQuorums {
+		latest, err = s.latestPositions(ctx, groups)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return newMerge(s.cluster, query, groups, nil, latest), nil
 }
 
 // pageOf reads how many rows are wanted, and how many to pass over before.

@@ -2,6 +2,7 @@ package calls
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -50,4 +51,27 @@ func (s *Service) latestPositions(ctx context.Context, groups []messages.GroupID
 		})
 	}
 	return positions, requests.Wait()
+}
+
+// withoutIndex returns the groups whose position has no index, because they have no quorum.
+func withoutIndex(positions []*messages.Position) (groups []messages.GroupID) {
+	for _, position := range positions {
+		if position.Index == 0 {
+			groups = append(groups, messages.GroupID(position.Group))
+		}
+	}
+	return groups
+}
+
+// OutageNotices returns a line for each partition whose calls may be missing from a display. asOf is from the list that
+// was read, if any. It can show an outage that this node has not noticed yet.
+func (s *Service) OutageNotices(ctx context.Context, asOf []*messages.Position) (lines []string, err error) {
+	groups, err := s.reads.Partitions(ctx)
+	stale := withoutIndex(asOf)
+	for _, group := range groups {
+		if s.sockets.IsLost(group) || slices.Contains(stale, group) {
+			lines = append(lines, group.Name()+" has no quorum, so its latest calls may be missing")
+		}
+	}
+	return lines, err
 }

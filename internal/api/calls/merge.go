@@ -22,6 +22,8 @@ type merge struct {
 	query   *messages.ListCallsRequest // as each partition gets it, but for rows and place
 	parts   []*partitionCursor
 	chunk   int // the fewest rows to read from a partition; 0 unless more pages will be taken
+
+	leaderless []messages.GroupID // partitions whose leader did not respond when the list began
 }
 
 // partitionCursor is one partition's list, read in chunks. A place is the number of a row

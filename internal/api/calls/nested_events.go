@@ -34,17 +34,22 @@ func Several(op, subject string, meant []InnerEvent, named string) error {
 }
 
 // InnerEvents returns the events of the workflows nested in a call. A non-nil sight limits these workflows.
-func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight) (events []InnerEvent, err error) {
+// It fails while a partition has no quorum, because an answer could otherwise go to the wrong workflow.
+func (s *Service) InnerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight) ([]InnerEvent, error) {
+	return s.innerEvents(ctx, call, sight, true)
+}
+
+func (s *Service) innerEvents(ctx context.Context, call *messages.CallInfo, sight *messages.Sight, needsQuorums bool) (events []InnerEvent, err error) {
 	if call.Finished != 0 || !call.IsWorkflow && call.Workflow == "" {
 		return nil, nil
 	}
-	groups, err := s.reads.Partitions(ctx)
+	query := &messages.ListCallsRequest{Socket: messages.WorkflowSocket, Tracking: call.Tracking, Awaiting: true, Ascend: true, Sight: sight}
+	pages, err := s.mergeAll(ctx, query, needsQuorums)
 	if err != nil {
 		return nil, err
 	}
-	query := &messages.ListCallsRequest{Socket: messages.WorkflowSocket, Tracking: call.Tracking, Awaiting: true, Ascend: true, Sight: sight}
 	var waiting []*messages.Call
-	for pages, more := newMerge(s.cluster, query, groups, nil, nil), true; more; more = pages.more() {
+	for more := true; more; more = pages.more() {
 		page, err := pages.take(ctx, messages.MaxPageRows, false)
 		if err != nil {
 			return nil, err
@@ -100,7 +105,7 @@ func (s *Service) withInner(ctx context.Context, call *messages.CallInfo) error 
 	if err != nil {
 		return err
 	}
-	inner, err := s.InnerEvents(ctx, call, sight)
+	inner, err := s.innerEvents(ctx, call, sight, false)
 	for _, e := range inner {
 		call.Awaits = append(call.Awaits, e.Awaited)
 	}

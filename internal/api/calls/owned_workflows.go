@@ -9,16 +9,12 @@ import (
 // RunningWorkflows returns the ids of the unfinished workflows that a user has started since a
 // time, oldest first. The parts of a workflow are left out. The caller's permissions do not apply.
 func (s *Service) RunningWorkflows(ctx context.Context, owner string, since int64) (ids []string, err error) {
-	groups, err := s.reads.Partitions(ctx)
-	if err != nil {
-		return nil, err
-	}
-	latest, err := s.latestPositions(ctx, groups)
-	if err != nil {
-		return nil, err
-	}
 	query := &messages.ListCallsRequest{Socket: messages.WorkflowSocket, Unfinished: true, Ascend: true, Sight: &messages.Sight{Owner: owner, Since: since}}
-	for pages := newMerge(s.cluster, query, groups, nil, latest); ; {
+	pages, err := s.mergeAll(ctx, query, true)
+	if err != nil {
+		return nil, err
+	}
+	for {
 		page, err := pages.take(ctx, messages.MaxPageRows, false)
 		if err != nil {
 			return nil, err

@@ -18,11 +18,16 @@ func (s *Service) Question(ctx context.Context, m *messages.QuestionRequest) (*m
 	bounded, cancel := context.WithTimeout(ctx, rpc.Patience)
 	defer cancel()
 	subject := "workflow " + m.Id
-	all, err := s.allEvents(bounded, op, m.Id)
-	if err != nil {
-		return nil, rpc.Annotate(ctx, err, op, subject)
+	var meant []InnerEvent
+	for _, needsQuorums := range []bool{false, true} { // eventInput confirms an event, but only quorums can prove its absence
+		all, err := s.allEvents(bounded, op, m.Id, needsQuorums)
+		if err != nil {
+			return nil, rpc.Annotate(ctx, err, op, subject)
+		}
+		if meant = slices.DeleteFunc(all, func(e InnerEvent) bool { return !e.Is(m.Event, m.Path) || e.Match != m.Match }); len(meant) > 0 {
+			break
+		}
 	}
-	meant := slices.DeleteFunc(all, func(e InnerEvent) bool { return !e.Is(m.Event, m.Path) || e.Match != m.Match })
 	if len(meant) > 1 {
 		var paths []string
 		for _, e := range meant[:min(len(meant), MostNamed)] {
@@ -32,6 +37,7 @@ func (s *Service) Question(ctx context.Context, m *messages.QuestionRequest) (*m
 	}
 	var question *messages.Question
 	if len(meant) == 1 {
+		var err error
 		if question, err = s.eventInput(bounded, meant[0], m.SmallOnly); err != nil {
 			return nil, rpc.Annotate(ctx, err, op, subject)
 		}
@@ -44,7 +50,7 @@ func (s *Service) Question(ctx context.Context, m *messages.QuestionRequest) (*m
 }
 
 // allEvents returns a call's own events and the nested ones that the caller may see.
-func (s *Service) allEvents(ctx context.Context, op, text string) ([]InnerEvent, error) {
+func (s *Service) allEvents(ctx context.Context, op, text string, needsQuorums bool) ([]InnerEvent, error) {
 	id, err := s.FollowRelay(ctx, op, text)
 	if err != nil {
 		return nil, err
@@ -57,7 +63,7 @@ func (s *Service) allEvents(ctx context.Context, op, text string) ([]InnerEvent,
 	if err != nil {
 		return nil, err
 	}
-	all, err := s.InnerEvents(ctx, call, sight)
+	all, err := s.innerEvents(ctx, call, sight, needsQuorums)
 	for i, e := range call.Awaits {
 		if !call.Kind.Durable() {
 			all = append(all, InnerEvent{e, call.Id, e.Path})

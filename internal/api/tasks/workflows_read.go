@@ -92,10 +92,21 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 		return nil, err
 	}
 	run := outline.NewRun(call)
+	var asOf []*messages.Position
+	list := func(ctx context.Context, request *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error) {
+		if m.Steps { // programs compute with the steps, and would not see a notice
+			return w.Calls.ListLatest(ctx, request)
+		}
+		page, err := w.Calls.ListCalls(ctx, request)
+		if err == nil {
+			asOf = append(asOf, page.Msg.AsOf...)
+		}
+		return page, err
+	}
 	if summary := w.readStanding(ctx, run, call, m.Path); summary == nil || m.Steps {
-		err = w.readSteps(ctx, run, call)
+		err = readSteps(ctx, list, run, call)
 	} else {
-		err = w.readSummary(ctx, run, call, summary)
+		err = w.readSummary(ctx, list, run, call, summary)
 	}
 	if err != nil {
 		return nil, rpc.Annotate(ctx, err, op, m.Id)
@@ -108,6 +119,11 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 	if err != nil {
 		return nil, messages.Errorf(messages.NotFound, op, m.Id, "%v", err).WithHint("`flowcli workflow show %s` lists the paths", m.Id)
 	}
+	notices, err := w.Calls.OutageNotices(ctx, asOf)
+	if err != nil {
+		return nil, rpc.Annotate(ctx, err, op, m.Id)
+	}
+	info.Lines = append(info.Lines, notices...)
 	if m.Steps {
 		if info.Steps, err = run.Steps(m.Path); err != nil {
 			return nil, err
@@ -117,6 +133,9 @@ func (w *Workflows) Get(ctx context.Context, request *connect.Request[messages.G
 	}
 	return connect.NewResponse(info), nil
 }
+
+// A lister returns a page of calls.
+type lister func(context.Context, *connect.Request[messages.ListCallsRequest]) (*connect.Response[messages.ListCallsResponse], error)
 
 // workflowCall returns the workflow's own call. Its input and result come only with the steps.
 func (w *Workflows) workflowCall(ctx context.Context, m *messages.GetWorkflowRequest) (*messages.CallInfo, error) {
@@ -175,7 +194,7 @@ func (w *Workflows) readStanding(ctx context.Context, run *outline.Run, call *me
 
 // readSummary reads the calls that a summary names, the current rounds of their loops, and the
 // running calls: a summary misses those that a map started long ago.
-func (w *Workflows) readSummary(ctx context.Context, run *outline.Run, call *messages.CallInfo, summary *messages.WorkflowSummary) error {
+func (w *Workflows) readSummary(ctx context.Context, listCalls lister, run *outline.Run, call *messages.CallInfo, summary *messages.WorkflowSummary) error {
 	steps, err := w.Calls.ByID(ctx, summary.Calls, call.Position)
 	if err != nil {
 		return err
@@ -197,7 +216,7 @@ func (w *Workflows) readSummary(ctx context.Context, run *outline.Run, call *mes
 	}
 	if run.Live && len(summary.Maps) > 0 {
 		list := &messages.ListCallsRequest{Tracking: call.Tracking, States: []string{"running"}, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true}
-		running, err := w.Calls.ListCalls(ctx, connect.NewRequest(list))
+		running, err := listCalls(ctx, connect.NewRequest(list))
 		if err != nil {
 			return err
 		}
@@ -234,13 +253,13 @@ func (w *Workflows) withLeaders(ctx context.Context, steps []*messages.CallInfo)
 
 // readSteps reads the calls of a workflow's run that the caller may see. For a loop it reads only
 // calls near the time of the round, because there can be 100,000 others.
-func (w *Workflows) readSteps(ctx context.Context, run *outline.Run, call *messages.CallInfo) error {
+func readSteps(ctx context.Context, listCalls lister, run *outline.Run, call *messages.CallInfo) error {
 	list := &messages.ListCallsRequest{Tracking: call.Tracking, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true}
 	if call.Round > 1 {
 		list.Since = call.Received - maxClockSkew.Microseconds()
 	}
 	for run.Counted < maxRead {
-		page, err := w.Calls.ListCalls(ctx, connect.NewRequest(list))
+		page, err := listCalls(ctx, connect.NewRequest(list))
 		if err != nil {
 			return err
 		}
