@@ -52,6 +52,7 @@ type CLI struct {
 	Completing  bool            // a shell has asked for completions
 
 	ErrLock sync.Mutex // one note at a time goes to stderr
+	noted   sync.Map   // the texts that NoteOnce has printed
 }
 
 // ConnectTimeout is how long to look for a node that has not answered yet, when nobody
@@ -190,6 +191,13 @@ func (c *CLI) Notef(format string, args ...any) {
 	c.ErrLock.Lock()
 	defer c.ErrLock.Unlock()
 	fmt.Fprintf(c.Err, format+"\n", args...)
+}
+
+// NoteOnce prints a note, unless this command has already printed it.
+func (c *CLI) NoteOnce(text string) {
+	if _, isRepeated := c.noted.LoadOrStore(text, true); !isRepeated {
+		c.Notef("%s", text)
+	}
 }
 
 // ReadTimeout is how long a read-only command retries while no node responds. It is short, because

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"connectrpc.com/connect"
@@ -52,6 +53,8 @@ type fake struct {
 	node2Yields bool // node2 has transferred its leadership and its votes
 
 	pinned string // the socket that an open workflow has a step of
+
+	staleLists atomic.Int32 // how many more lists report that partition 2 has no quorum
 
 	problem string // why partition 1 serves nobody
 	messagesconnect.UnimplementedTasksHandler
@@ -654,6 +657,9 @@ func (f *fake) ListCalls(_ context.Context, r *connect.Request[messages.ListCall
 	chosen = chosen[from:]
 	chosen = chosen[:min(len(chosen), int(r.Msg.Rows))]
 	response := &messages.ListCallsResponse{Calls: chosen, Total: int64(total), AtGates: f.atGates}
+	if f.staleLists.Add(-1) >= 0 {
+		response.AsOf = []*messages.Position{{Group: 1, Index: 40}, {Group: 2}}
+	}
 	if next := from + len(chosen); len(chosen) > 0 && next < total {
 		response.NextPageToken = strconv.Itoa(next)
 	}

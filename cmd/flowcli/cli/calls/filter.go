@@ -95,9 +95,9 @@ func (f *Filter) request(ctx context.Context, net *client.Client) (*Query, error
 }
 
 // ForEachPage passes each page of matching calls to see.
-func ForEachPage(ctx context.Context, net *client.Client, request *messages.ListCallsRequest, see func([]*messages.CallInfo) error) error {
+func ForEachPage(ctx context.Context, list Lister, request *messages.ListCallsRequest, see func([]*messages.CallInfo) error) error {
 	for request.NoTotal = true; ; {
-		page, err := net.ListCalls(ctx, request)
+		page, err := list(ctx, request)
 		if err != nil {
 			return err
 		}

@@ -81,7 +81,7 @@ func (o *outcome) count(call *messages.CallInfo) {
 func follow(ctx context.Context, c *cli.CLI, net *client.Client, of *messages.CallInfo, limit time.Duration) (*outcome, error) {
 	began := time.Now()
 	for before := int64(-1); ; {
-		open, err := net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: of.Tracking, Unfinished: true, Rows: 1, NoTotal: true})
+		open, err := net.ListLatestCalls(ctx, &messages.ListCallsRequest{Tracking: of.Tracking, Unfinished: true, Rows: 1, NoTotal: true})
 		if err != nil {
 			return nil, err
 		}
@@ -95,7 +95,7 @@ func follow(ctx context.Context, c *cli.CLI, net *client.Client, of *messages.Ca
 			}
 			continue
 		}
-		whole, err := net.ListCalls(ctx, &messages.ListCallsRequest{Tracking: of.Tracking, Rows: 1})
+		whole, err := net.ListLatestCalls(ctx, &messages.ListCallsRequest{Tracking: of.Tracking, Rows: 1})
 		if err != nil {
 			return nil, err
 		}
@@ -132,7 +132,7 @@ func outcomeOf(ctx context.Context, c *cli.CLI, net *client.Client, of *messages
 	o := &outcome{tracking: of.Tracking, total: whole.Total, waiting: whole.AtGates}
 	request := &messages.ListCallsRequest{Tracking: of.Tracking, States: []string{"failed", "cancelled", "expired"}, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true}
 	for {
-		page, err := net.ListCalls(ctx, request)
+		page, err := net.ListLatestCalls(ctx, request)
 		if err != nil {
 			return nil, err
 		}

@@ -128,14 +128,9 @@ func findCalls(ctx context.Context, c *cli.CLI, net *client.Client, f *ListFlags
 	request.Arguments = request.Results
 	var found *messages.ListCallsResponse
 	err = withoutSteps(request, func() (err error) {
-		found, err = net.ListCalls(ctx, request.ListCallsRequest)
+		found, err = ForDisplay(c, net)(ctx, request.ListCallsRequest)
 		return err
 	})
-	for _, position := range found.GetAsOf() {
-		if position.Index == 0 {
-			c.Notef("%s has no quorum, so its latest calls may be missing", messages.GroupID(position.Group).Name())
-		}
-	}
 	return found, err
 }
 

@@ -49,8 +49,8 @@ func Resolve(c *cli.CLI, cmd *cobra.Command, given string) (string, error) {
 			return id, err
 		}
 	}
-	if run := latestRun(cmd.Context(), net, given); run != nil {
-		return run.Id, nil
+	if run, err := latestRun(cmd.Context(), net, given); run != nil || err != nil {
+		return run.GetId(), err
 	}
 	return "", wrong
 }
@@ -63,13 +63,17 @@ func ExpandID(ctx context.Context, net *client.Client, text string) (string, err
 	return net.Resolve(ctx, text)
 }
 
-// latestRun returns the newest workflow with the given name, or nil.
-func latestRun(ctx context.Context, net *client.Client, name string) *messages.CallInfo {
+// latestRun returns the newest workflow with the given name, or nil. It fails only if the list is unavailable,
+// because the caller's own error is more useful for a name that is just mistyped.
+func latestRun(ctx context.Context, net *client.Client, name string) (*messages.CallInfo, error) {
 	named, err := newestCall(ctx, net, &messages.ListCallsRequest{Workflows: true}, func(call *messages.CallInfo) bool { return call.Socket == name })
-	if err != nil || named == nil {
-		return nil
+	switch {
+	case errors.Is(err, messages.Unavailable):
+		return nil, err
+	case named == nil:
+		return nil, nil
 	}
-	return rootWorkflow(ctx, net, named)
+	return rootWorkflow(ctx, net, named), nil
 }
 
 // onlyOpenRun returns the ID of the running workflow with the given name, or "". It fails if there are
@@ -194,6 +198,9 @@ func ResolveDeadLetters(ctx context.Context, c *cli.CLI, net *client.Client, giv
 	if err != nil {
 		return nil, err
 	}
+	if err := Lister(net.ListLatestCalls).CheckQuorums(ctx); err != nil {
+		return nil, err
+	}
 	request := &messages.ListDeadRequest{Rows: messages.MaxDead}
 	for looked := 0; looked < maxScannedCalls; looked += messages.MaxDead {
 		page, err := net.ListDead(ctx, request)
@@ -216,7 +223,7 @@ func ResolveDeadLetters(ctx context.Context, c *cli.CLI, net *client.Client, giv
 func newestCall(ctx context.Context, net *client.Client, request *messages.ListCallsRequest, fits func(*messages.CallInfo) bool) (*messages.CallInfo, error) {
 	request.Rows = ScanPageRows
 	for looked := 0; looked < maxScannedCalls; looked += ScanPageRows {
-		page, err := net.ListCalls(ctx, request)
+		page, err := net.ListLatestCalls(ctx, request)
 		if err != nil {
 			return nil, err
 		}
@@ -249,8 +256,8 @@ func ResolveRun(ctx context.Context, c *cli.CLI, net *client.Client, given strin
 			return call.Tracking, nil
 		}
 	} else if given != "" && given != NoValue {
-		if run := latestRun(ctx, net, given); run != nil {
-			return run.Tracking, nil
+		if run, err := latestRun(ctx, net, given); run != nil || err != nil {
+			return run.GetTracking(), err
 		}
 	}
 	return given, unresolved // a run can outlive its first call

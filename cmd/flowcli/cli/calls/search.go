@@ -46,13 +46,22 @@ type Query struct {
 	outage *outage // if set, ForEachMatch omits the calls that it skips
 }
 
+// Lister returns the query's Lister. Only commands that display calls have a query without an outage.
+func (q *Query) Lister(c *cli.CLI, net *client.Client) Lister {
+	if q.outage == nil {
+		return ForDisplay(c, net)
+	}
+	return onStale(net, func(partition messages.GroupID) { q.outage.lost[partition] = true })
+}
+
 // ForEachMatch passes each page of calls that match the query to see.
 func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Query, see func([]*messages.CallInfo) error) error {
 	if wanted.outage != nil {
 		see = wanted.outage.filter(ctx, see)
 	}
+	lister := wanted.Lister(c, net)
 	if wanted.Search == nil {
-		return ForEachPage(ctx, net, wanted.ListCallsRequest, see)
+		return ForEachPage(ctx, lister, wanted.ListCallsRequest, see)
 	}
 	filters, err := wanted.Search.arguments.filters(ctx, net, wanted.Socket)
 	if err != nil {
@@ -63,7 +72,10 @@ func ForEachMatch(ctx context.Context, c *cli.CLI, net *client.Client, wanted *Q
 	}
 	see = filterByArguments(ctx, net, filters, see)
 	if wanted.Stalled {
-		return forEachStalled(ctx, net, wanted, see)
+		return forEachStalled(ctx, net, lister, wanted, see)
+	}
+	if err := lister.CheckQuorums(ctx); err != nil {
+		return err
 	}
 	list, looked := wanted.ListCallsRequest, int64(0)
 	request := &messages.FindCallsRequest{Text: wanted.Search.text, Type: wanted.Search.kind, Until: wanted.Search.until.Micros(), Since: list.Since,

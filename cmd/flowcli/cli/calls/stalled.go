@@ -13,8 +13,8 @@ import (
 const OnlyStalled = "only stalled"
 
 // forEachStalled is ForEachMatch for stalled calls. The network filters them only by socket, run and tags.
-func forEachStalled(ctx context.Context, net *client.Client, wanted *Query, see func([]*messages.CallInfo) error) error {
-	return ForEachPage(ctx, net, wanted.ListCallsRequest, func(page []*messages.CallInfo) error {
+func forEachStalled(ctx context.Context, net *client.Client, list Lister, wanted *Query, see func([]*messages.CallInfo) error) error {
+	return ForEachPage(ctx, list, wanted.ListCallsRequest, func(page []*messages.CallInfo) error {
 		page = slices.DeleteFunc(page, func(call *messages.CallInfo) bool { return !wanted.selectsStalled(call) })
 		var err error
 		if wanted.Search.text != "" {

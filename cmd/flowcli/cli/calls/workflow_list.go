@@ -17,7 +17,7 @@ import (
 
 // workflowPages pages through workflow trees and durable calls as one list, newest first.
 type workflowPages struct {
-	net   *client.Client
+	list  Lister
 	lists [2]callList
 }
 
@@ -27,10 +27,10 @@ type callList struct {
 	calls   []*messages.CallInfo
 }
 
-func newWorkflowPages(net *client.Client, filter *messages.ListCallsRequest) *workflowPages {
+func newWorkflowPages(list Lister, filter *messages.ListCallsRequest) *workflowPages {
 	trees, durable := proto.CloneOf(filter), proto.CloneOf(filter)
 	trees.Workflows, durable.Workflows, durable.Durable = true, false, true
-	return &workflowPages{net, [2]callList{{request: trees}, {request: durable}}}
+	return &workflowPages{list, [2]callList{{request: trees}, {request: durable}}}
 }
 
 func (p *workflowPages) done() bool {
@@ -41,7 +41,7 @@ func (p *workflowPages) done() bool {
 func (p *workflowPages) next(ctx context.Context) (page []*messages.CallInfo, err error) {
 	trees, durable := &p.lists[0], &p.lists[1]
 	for _, l := range []*callList{trees, durable} {
-		if err := l.fill(ctx, p.net); err != nil {
+		if err := l.fill(ctx, p.list); err != nil {
 			return nil, err
 		}
 	}
@@ -57,11 +57,11 @@ func (p *workflowPages) next(ctx context.Context) (page []*messages.CallInfo, er
 
 func (l *callList) needsPage() bool { return len(l.calls) == 0 && l.request != nil }
 
-func (l *callList) fill(ctx context.Context, net *client.Client) error {
+func (l *callList) fill(ctx context.Context, list Lister) error {
 	if !l.needsPage() {
 		return nil
 	}
-	page, err := net.ListCalls(ctx, l.request)
+	page, err := list(ctx, l.request)
 	if err != nil {
 		return err
 	}
@@ -72,8 +72,8 @@ func (l *callList) fill(ctx context.Context, net *client.Client) error {
 }
 
 // ForEachWorkflow is like ForEachMatch for workflow trees and durable calls.
-func ForEachWorkflow(ctx context.Context, net *client.Client, filter *messages.ListCallsRequest, see func([]*messages.CallInfo) error) error {
-	for pages := newWorkflowPages(net, filter); !pages.done(); {
+func ForEachWorkflow(ctx context.Context, list Lister, filter *messages.ListCallsRequest, see func([]*messages.CallInfo) error) error {
+	for pages := newWorkflowPages(list, filter); !pages.done(); {
 		page, err := pages.next(ctx)
 		if err == nil {
 			err = see(page)
@@ -90,7 +90,7 @@ func ForEachWorkflow(ctx context.Context, net *client.Client, filter *messages.L
 func someWorkflows(ctx context.Context, c *cli.CLI, net *client.Client, request *messages.ListCallsRequest, f *ListFlags) (found *messages.ListCallsResponse, all bool, err error) {
 	var calls []*messages.CallInfo
 	rows, end := max(f.Rows, 0), max(f.Rows, 0)*max(f.Page, 1)
-	for pages := newWorkflowPages(net, request); !all && len(calls) <= end; all = pages.done() {
+	for pages := newWorkflowPages(ForDisplay(c, net), request); !all && len(calls) <= end; all = pages.done() {
 		next, err := pages.next(ctx)
 		if err != nil {
 			return nil, false, err

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
 	"github.com/elasticcode/flow/cmd/flowcli/document"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/messages"
@@ -65,20 +66,21 @@ func runOf(ctx context.Context, c *cli.CLI, id string) (call *messages.CallInfo,
 }
 
 // callsOfRun gives the calls of a run, the oldest first, and no more than about most.
-func callsOfRun(ctx context.Context, c *cli.CLI, tracking string, most int) (calls []*messages.CallInfo, err error) {
+func callsOfRun(ctx context.Context, c *cli.CLI, tracking string, most int) (found []*messages.CallInfo, err error) {
+	list := calls.ForDisplay(c, c.Client)
 	request := &messages.ListCallsRequest{Tracking: tracking, Ascend: true, Rows: messages.MaxPageRows}
 	for {
-		page, err := c.Client.ListCalls(ctx, request)
+		page, err := list(ctx, request)
 		if err != nil {
 			return nil, err
 		}
-		calls = append(calls, page.Calls...)
+		found = append(found, page.Calls...)
 		if page.NextPageToken == "" {
-			return calls, nil
+			return found, nil
 		}
-		if len(calls) >= most {
-			c.Notef("the run has %d calls; showing the first %d", page.Total, len(calls))
-			return calls, nil
+		if len(found) >= most {
+			c.Notef("the run has %d calls; showing the first %d", page.Total, len(found))
+			return found, nil
 		}
 		request.PageToken = page.NextPageToken
 	}

@@ -98,7 +98,7 @@ func callNamed(c *cli.CLI, cmd *cobra.Command, args []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	latest, err := net.ListCalls(cmd.Context(), &messages.ListCallsRequest{Socket: name, Rows: 1, Page: 1})
+	latest, err := net.ListLatestCalls(cmd.Context(), &messages.ListCallsRequest{Socket: name, Rows: 1, Page: 1})
 	if err != nil {
 		return "", err
 	}

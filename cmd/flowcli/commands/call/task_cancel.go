@@ -178,7 +178,7 @@ func countCalls(ctx context.Context, c *cli.CLI, net *client.Client, wanted *cal
 	if wanted.Search == nil {
 		count := proto.CloneOf(wanted.ListCallsRequest)
 		count.Rows = 1
-		found, err := net.ListCalls(ctx, count)
+		found, err := wanted.Lister(c, net)(ctx, count)
 		return found.GetTotal(), err
 	}
 	err = calls.ForEachMatch(ctx, c, net, wanted, func(calls []*messages.CallInfo) error {

@@ -124,7 +124,7 @@ func (k *checking) recordings(ctx context.Context, list *messages.ListCallsReque
 		list.NoTotal = true
 		for left := k.limit; left > 0; {
 			list.Rows = int32(min(left, checkPageRows))
-			page, err := k.net.ListCalls(ctx, list)
+			page, err := k.net.ListLatestCalls(ctx, list)
 			if err != nil {
 				yield(nil, err)
 				return

@@ -157,7 +157,7 @@ func awaitIdle(ctx context.Context, c *cli.CLI, network *client.Client, node str
 
 // callsAt asks the partitions which calls run on a node. It serves for a node that does not respond.
 func callsAt(ctx context.Context, network *client.Client, node string) (string, error) {
-	found, err := network.ListCalls(ctx, &messages.ListCallsRequest{States: []string{"running"}, Rows: messages.MaxPageRows})
+	found, err := network.ListLatestCalls(ctx, &messages.ListCallsRequest{States: []string{"running"}, Rows: messages.MaxPageRows})
 	there := slices.DeleteFunc(found.GetCalls(), func(call *messages.CallInfo) bool {
 		return call.Node != node || call.Started == 0 || call.Workflow != ""
 	})

@@ -28,7 +28,7 @@ func confirmOverdue(c *cli.CLI, cmd *cobra.Command, network *client.Client, info
 		restored = min(restored, node.Created)
 	}
 	count := int64(0)
-	err := forEachOverdue(cmd.Context(), network, restored, func(call *messages.CallInfo) {
+	err := forEachOverdue(cmd.Context(), calls.ForDisplay(c, network), restored, func(call *messages.CallInfo) {
 		if count++; count <= maxOverdueListed {
 			c.Notef("overdue: call %s of %s", call.Id, call.Name)
 		}
@@ -46,12 +46,12 @@ func confirmOverdue(c *cli.CLI, cmd *cobra.Command, network *client.Client, info
 
 // forEachOverdue visits the durable calls and workflows that were received before a time, and whose deadline
 // or timeout for an event has passed.
-func forEachOverdue(ctx context.Context, network *client.Client, before int64, visit func(*messages.CallInfo)) error {
+func forEachOverdue(ctx context.Context, lister calls.Lister, before int64, visit func(*messages.CallInfo)) error {
 	now := time.Now().UnixMicro()
 	passed := func(at int64) bool { return at > 0 && at <= now }
 	for _, list := range []*messages.ListCallsRequest{{Durable: true}, {Workflows: true}} {
 		list.Unfinished, list.Until, list.Rows = true, before, messages.MaxPageRows
-		err := calls.ForEachPage(ctx, network, list, func(page []*messages.CallInfo) error {
+		err := calls.ForEachPage(ctx, lister, list, func(page []*messages.CallInfo) error {
 			for _, call := range page {
 				overdue := passed(call.DeadlineAt) || slices.ContainsFunc(call.Awaits, func(e *messages.Awaited) bool { return passed(e.Until) })
 				if overdue && call.Received <= before {

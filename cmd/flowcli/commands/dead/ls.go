@@ -52,6 +52,9 @@ func listDead(ctx context.Context, c *cli.CLI, f *calls.DeadFilter, rows, page i
 	if err != nil {
 		return err
 	}
+	if err := calls.ForDisplay(c, net).CheckQuorums(ctx); err != nil {
+		return err
+	}
 	found, err := f.Page(ctx, net, rows, page)
 	if err != nil {
 		return err
@@ -69,6 +72,9 @@ func listDead(ctx context.Context, c *cli.CLI, f *calls.DeadFilter, rows, page i
 func listAllDead(ctx context.Context, c *cli.CLI, f *calls.DeadFilter, onlyIDs bool) error {
 	net, err := c.ConnectToRead()
 	if err != nil {
+		return err
+	}
+	if err := calls.ForDisplay(c, net).CheckQuorums(ctx); err != nil {
 		return err
 	}
 	err = f.ForEachBatch(ctx, net, "list", func(letters []*messages.DeadInfo) error {

@@ -24,6 +24,9 @@ func summarizeDead(ctx context.Context, c *cli.CLI, f *calls.DeadFilter) error {
 	if err := f.Resolve(ctx, net); err != nil {
 		return err
 	}
+	if err := calls.ForDisplay(c, net).CheckQuorums(ctx); err != nil {
+		return err
+	}
 	m := f.Request(0)
 	summary, err := rpc.SummarizeDead(ctx, net, &messages.SummarizeDeadRequest{Socket: m.Socket, Type: m.Type, Since: m.Since})
 	if err != nil {

@@ -40,7 +40,7 @@ func (d *development) retryStalled(ctx context.Context) {
 		return
 	}
 	var stalled []*messages.CallInfo
-	err = calls.ForEachPage(ctx, network, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
+	err = calls.ForEachPage(ctx, network.ListLatestCalls, &messages.ListCallsRequest{Durable: true, Stalled: true, Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
 		stalled = append(stalled, page...)
 		return nil
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
 	"github.com/elasticcode/flow/cmd/flowcli/worktree"
 	"github.com/elasticcode/flow/messages"
@@ -96,7 +97,7 @@ func (d *development) reset(ctx context.Context, processors []*messages.Object) 
 	d.stopListening()
 	d.running, d.stored, d.served = "", "", false
 	for _, o := range processors {
-		contents, err := contentsOf(ctx, network, o)
+		contents, err := contentsOf(ctx, network, calls.ForDisplay(d.c, network), o)
 		if err == nil {
 			err = deleteProcessor(ctx, network, o)
 		}
@@ -140,14 +141,14 @@ func deleteProcessor(ctx context.Context, network *client.Client, processor *mes
 }
 
 // contentsOf describes what is deleted with a processor.
-func contentsOf(ctx context.Context, network *client.Client, processor *messages.Object) (string, error) {
+func contentsOf(ctx context.Context, network *client.Client, list calls.Lister, processor *messages.Object) (string, error) {
 	var sockets, calls, actors int64
 	counted := map[string]bool{}
 	for o, err := range network.All(ctx, messages.Kind_KIND_SOCKET, "processor="+processor.Name) {
 		if err != nil {
 			return "", err
 		}
-		open, err := network.ListCalls(ctx, &messages.ListCallsRequest{Socket: o.Id, Unfinished: true, Rows: 1})
+		open, err := list(ctx, &messages.ListCallsRequest{Socket: o.Id, Unfinished: true, Rows: 1})
 		sockets, calls = sockets+1, calls+open.GetTotal()
 		if class, _ := messages.SplitMethod(o.GetSocket().Function); err == nil && o.GetSocket().Kind.Method() && !counted[class] {
 			var page *messages.ListActorsResponse

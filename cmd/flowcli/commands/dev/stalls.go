@@ -45,7 +45,7 @@ func (d *development) stalledCalls(ctx context.Context, processor string) (stall
 	if err != nil {
 		return nil, err
 	}
-	err = calls.ForEachPage(ctx, network, &messages.ListCallsRequest{Stalled: true, Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
+	err = calls.ForEachPage(ctx, calls.ForDisplay(d.c, network), &messages.ListCallsRequest{Stalled: true, Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
 		stalled = append(stalled, page...)
 		return nil
 	})

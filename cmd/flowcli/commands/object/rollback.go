@@ -10,6 +10,7 @@ import (
 
 	"github.com/elasticcode/flow/client"
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/flagvalue"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/objects"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
@@ -110,7 +111,7 @@ func warnAboutOpenCalls(ctx context.Context, c *cli.CLI, net *client.Client, bef
 		if !o.GetSocket().GetKind().Durable() {
 			continue
 		}
-		open, err := net.ListCalls(ctx, &messages.ListCallsRequest{Socket: o.Name, Unfinished: true, Rows: messages.MaxPageRows, NoTotal: true})
+		open, err := calls.ForDisplay(c, net)(ctx, &messages.ListCallsRequest{Socket: o.Name, Unfinished: true, Rows: messages.MaxPageRows, NoTotal: true})
 		if err == nil && slices.ContainsFunc(open.Calls, func(call *messages.CallInfo) bool { return call.Commit == was.ResolvedCommit }) {
 			c.Notef("warning: %s has unfinished calls on commit %s, but actors now run the earlier code; "+
 				"such a call fails if it needs a newer method or argument", o.Name, view.ShortHash(was.ResolvedCommit))

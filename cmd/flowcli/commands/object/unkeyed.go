@@ -21,7 +21,7 @@ var errCounted = errors.New("the calls without a key have been counted")
 func noteUnkeyed(ctx context.Context, c *cli.CLI, net *client.Client, socket string) {
 	var backlog unkeyed
 	request := &messages.ListCallsRequest{Socket: socket, States: []string{"queued"}, Ascend: true, Rows: messages.MaxPageRows}
-	if _ = calls.ForEachPage(ctx, net, request, backlog.add); backlog.count == 0 {
+	if _ = calls.ForEachPage(ctx, calls.ForDisplay(c, net), request, backlog.add); backlog.count == 0 {
 		return
 	}
 	count := view.Counted(backlog.count, "call")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/elasticcode/flow/cmd/flowcli/cli"
+	"github.com/elasticcode/flow/cmd/flowcli/cli/calls"
 	"github.com/elasticcode/flow/cmd/flowcli/cli/rpc"
 	"github.com/elasticcode/flow/cmd/flowcli/command"
 	"github.com/elasticcode/flow/cmd/flowcli/view"
@@ -145,14 +146,14 @@ func (s *spawning) withPrunedTotals(ctx context.Context, refusal error, vanished
 	if s.force || !errors.Is(refusal, messages.Conflict) || len(vanished) == 1 && !vanished[0].GetSocket().GetKind().Method() {
 		return refusal
 	}
-	var calls, actors int64
+	var unfinished, actors int64
 	counted := map[string]bool{}
 	for _, o := range vanished {
-		open, err := s.net.ListCalls(ctx, &messages.ListCallsRequest{Socket: o.Id, Unfinished: true, Rows: 1})
+		open, err := calls.ForDisplay(s.c, s.net)(ctx, &messages.ListCallsRequest{Socket: o.Id, Unfinished: true, Rows: 1})
 		if err != nil && !errors.Is(err, messages.NotFound) { // an empty socket may already be deleted
 			return refusal
 		}
-		calls += open.GetTotal()
+		unfinished += open.GetTotal()
 		if class := removedClass(o, found); class != "" && !counted[class] {
 			page, err := s.net.ListActors(ctx, &messages.ListActorsRequest{Class: s.processor.Name + "." + class, Rows: 1})
 			if err != nil && !errors.Is(err, messages.NotFound) {
@@ -163,7 +164,7 @@ func (s *spawning) withPrunedTotals(ctx context.Context, refusal error, vanished
 	}
 	_, hint := cli.SplitError(refusal)
 	return command.WithHint(refusal, fmt.Sprintf("%s. For all removed functions, --force would destroy %s, %s, and any plugs and named schedules",
-		hint, view.Counted(calls, "unfinished call"), view.Counted(actors, "actor")))
+		hint, view.Counted(unfinished, "unfinished call"), view.Counted(actors, "actor")))
 }
 
 // removedClass returns the class of a socket's method if new code lacks that class, and otherwise "".
@@ -182,7 +183,7 @@ func (s *spawning) hasPinnedCalls(ctx context.Context, sockets []*messages.Objec
 		if !o.GetSocket().GetKind().Durable() {
 			continue
 		}
-		open, err := s.net.ListCalls(ctx, &messages.ListCallsRequest{Socket: o.Id, Unfinished: true, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true})
+		open, err := s.net.ListLatestCalls(ctx, &messages.ListCallsRequest{Socket: o.Id, Unfinished: true, Ascend: true, Rows: messages.MaxPageRows, NoTotal: true})
 		if err != nil {
 			return false, err
 		}
@@ -230,7 +231,7 @@ func (s *spawning) noteKept(socket *messages.Object, users string) {
 // it has warned.
 func (s *spawning) notePending(ctx context.Context, socket *messages.Object) bool {
 	method := socket.GetSocket().GetKind().Method()
-	pending, err := s.net.ListCalls(ctx, &messages.ListCallsRequest{Socket: socket.Name, Unfinished: method, Stalled: !method, Rows: 1})
+	pending, err := calls.ForDisplay(s.c, s.net)(ctx, &messages.ListCallsRequest{Socket: socket.Name, Unfinished: method, Stalled: !method, Rows: 1})
 	if err != nil || len(pending.Calls) == 0 {
 		return false
 	}

@@ -24,7 +24,7 @@ func listStalled(ctx context.Context, c *cli.CLI, f *calls.ListFlags) error {
 		return err
 	}
 	var listed []*messages.CallInfo
-	err = calls.ForEachPage(ctx, net, &messages.ListCallsRequest{Socket: f.Name, Durable: true, Stalled: true, Tags: f.Tags(), Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
+	err = calls.ForEachPage(ctx, calls.ForDisplay(c, net), &messages.ListCallsRequest{Socket: f.Name, Durable: true, Stalled: true, Tags: f.Tags(), Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
 		listed = append(listed, slices.DeleteFunc(page, func(call *messages.CallInfo) bool { return call.Stalled == "" })...)
 		return nil
 	})

@@ -57,7 +57,7 @@ func listWorkflows(ctx context.Context, c *cli.CLI, f *calls.ListFlags, waiting 
 	if err := write(nil); err != nil { // the header of a CSV file
 		return err
 	}
-	return calls.ForEachWorkflow(ctx, net, request, write)
+	return calls.ForEachWorkflow(ctx, calls.ForDisplay(c, net), request, write)
 }
 
 // listAwaiting lists the events that workflows wait for.
@@ -68,7 +68,7 @@ func listAwaiting(ctx context.Context, c *cli.CLI, f *calls.ListFlags) error {
 	}
 	around := calls.NewAncestors(net)
 	var listed []*messages.CallInfo
-	err = calls.ForEachWorkflow(ctx, net, &messages.ListCallsRequest{Workflows: true, Awaiting: true, Tags: f.Tags(), Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
+	err = calls.ForEachWorkflow(ctx, calls.ForDisplay(c, net), &messages.ListCallsRequest{Workflows: true, Awaiting: true, Tags: f.Tags(), Rows: calls.ScanPageRows}, func(page []*messages.CallInfo) error {
 		listed = append(listed, slices.DeleteFunc(page, func(call *messages.CallInfo) bool {
 			return f.HasOtherName(call) && f.HasOtherName(around.Outermost(ctx, call))
 		})...)

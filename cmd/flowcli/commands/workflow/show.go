@@ -54,7 +54,7 @@ func showNamed(c *cli.CLI, cmd *cobra.Command, name string) error {
 		return unsaved
 	}
 	id, err := calls.Resolve(c, cmd, name)
-	if err != nil && view.IsShortID(name) {
+	if err != nil && view.IsShortID(name) || errors.Is(err, messages.Unavailable) {
 		return err
 	}
 	if err != nil {
