@@ -127,7 +127,7 @@ class Channel(virtual.Channel):
 
     def _size(self, queue: str) -> int:
         request = {"states": ["queued"], "rows": 1}
-        return sum(int(_client.current().ask("Tasks/ListCalls", {**request, "socket": name}).get("total", 0)) for name in self._sockets(queue))
+        return sum(int(_cancellation.list_latest({**request, "socket": name}).get("total", 0)) for name in self._sockets(queue))
 
     def _purge(self, queue: str) -> int:
         return sum(map(_cancellation.purge, self._sockets(queue)))

@@ -19,6 +19,7 @@ from . import _messages
 _PRIORITY = 10  # above all of Celery's priorities, so that a backlog does not delay the outcome
 _MAX_CANCEL = 256  # calls in one request
 _REVOKED_TAG = "celery_revoked"
+_REMEDY = "restart the nodes that `flowcli network` shows as down"
 _FLOW_FAILURES = ("quarantined", "timeout", "deadline", "memory", "cputime")  # the types of failure that no task raised
 
 
@@ -27,7 +28,7 @@ def revoke(prefix: str, task_id: str, terminate: bool) -> None:
     network, tags = _client.current(), [_messages.tag("celery_id", task_id)]
     response = network.ask("Tasks/CancelCalls", {"tags": tags, "waitingOnly": not terminate, "reason": "revoked"})
     cancelled = [_with_arguments(call) for call in response.get("calls", ()) if call.get("state") == "cancelled"]
-    unfinished = network.ask("Tasks/ListCalls", {"tags": tags, "unfinished": True, "rows": 1, "noTotal": True}).get("calls", ())
+    unfinished = list_latest({"tags": tags, "unfinished": True, "rows": 1, "noTotal": True}).get("calls", ())
     for call in [*map(_with_arguments, unfinished), *filter(_was_running, cancelled)][:1]:
         # The running attempt can still publish a retry. The tag of this empty call records the revocation for it.
         _send(prefix, call, "remember-", {"skip": True}, [_messages.tag(_REVOKED_TAG, task_id)])
@@ -64,26 +65,38 @@ def report_if_ended(prefix: str, task_id: str) -> None:
 
 def purge(socket: str) -> int:
     """Cancels the waiting calls of a socket, and returns their number."""
-    network, count = _client.current(), 0
+    network, count, lost = _client.current(), 0, 0
     request = {"socket": socket, "states": ["queued"], "rows": _MAX_CANCEL, "noTotal": True}  # newest first, so new calls cannot prolong it
     while True:
         page = network.ask("Tasks/ListCalls", request)
+        lost = lost or _lost_partition(page)
         ids = [call["id"] for call in page.get("calls", ())]
         for call in network.ask("Tasks/CancelCalls", {"ids": ids, "reason": "purged"})["calls"] if ids else ():
             if "error" in call:
                 raise _client.item_error(network, call["error"])
             count += call.get("state") == "cancelled"
         if not page.get("nextPageToken"):
-            if lost := [position["group"] for position in page.get("asOf", ()) if not int(position.get("index", 0))]:
-                raise Unreachable(
-                    f"some tasks may not be purged, because partition {lost[0]} has no quorum; restart the nodes that `flowcli network` shows as down, and purge again"
-                )
+            if lost:
+                raise Unreachable(f"some tasks may not be purged, because partition {lost} has no quorum; {_REMEDY}, and purge again")
             return count
         request["pageToken"] = page["nextPageToken"]
 
 
+def list_latest(request: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns a page of calls. Raises Unreachable if a partition has no quorum, because its calls may be missing."""
+    page = _client.current().ask("Tasks/ListCalls", request)
+    if lost := _lost_partition(page):
+        raise Unreachable(f"cannot list calls, because partition {lost} has no quorum; {_REMEDY}")
+    return page
+
+
+def _lost_partition(page: Mapping[str, Any]) -> int:
+    """Returns a partition that had no quorum when a page was read, or 0."""
+    return next((int(position["group"]) for position in page.get("asOf", ()) if not int(position.get("index", 0))), 0)
+
+
 def _latest(tag: str) -> dict[str, Any] | None:
-    calls = _client.current().ask("Tasks/ListCalls", {"tags": [tag], "rows": 1, "noTotal": True}).get("calls", ())
+    calls = list_latest({"tags": [tag], "rows": 1, "noTotal": True}).get("calls", ())
     return next(iter(calls), None)
 
 

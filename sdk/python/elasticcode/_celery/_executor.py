@@ -18,9 +18,19 @@ from kombu.utils import json
 from .. import _worker
 from .._durable._snoozes import snooze_in
 from ..call import Call, this_call
-from ..errors import Refused
+from ..errors import Refused, Snooze, Unreachable
 from . import _cancellation, _canvas, _messages
 from ._time_limits import HardLimit, TimeLimits, caused_crash
+
+_OUTAGE_DELAY = 10  # seconds between a task's checks for its revocation, while the network cannot answer them
+
+
+def _is_revoked(task_id: str) -> bool:
+    """Snoozes the call during an outage. A failure would lose the task, because Celery has not seen it yet."""
+    try:
+        return _cancellation.is_revoked(task_id)
+    except Unreachable as error:
+        raise Snooze(f"cannot check whether the task was revoked: {error}", after=_OUTAGE_DELAY) from error
 
 
 class Executor:
@@ -50,7 +60,7 @@ class Executor:
             raise self._error
         is_retry = message["headers"].get("retries") or message["properties"]["delivery_info"].get("redelivered")
         may_be_revoked = is_retry or message.get(_canvas.FOLLOWS)
-        if reason := message.get("revoked") or (may_be_revoked and _cancellation.is_revoked(request.id) and "revoked"):
+        if reason := message.get("revoked") or (may_be_revoked and _is_revoked(request.id) and "revoked"):
             terminated = reason == "terminated"
             request._announce_revoked(reason, terminated, signal.SIGTERM if terminated else None, False)
             return "revoked"

@@ -28,10 +28,10 @@ from celery.app.task import Context  # noqa: E402
 from deployment import BIN  # noqa: E402
 from kombu.common import Broadcast  # noqa: E402
 
-from elasticcode import NotFound, Refused, Socket, Unreachable, _celery_app, run_tags, testing  # noqa: E402
+from elasticcode import NotFound, Refused, Snooze, Socket, Unreachable, _celery_app, run_tags, testing  # noqa: E402
 from elasticcode._background import _mux, _outbox  # noqa: E402
 from elasticcode._calls import _dispatch  # noqa: E402
-from elasticcode._celery import _beat, _broker, _cancellation, _groups, _pending, _prefetch, _store  # noqa: E402
+from elasticcode._celery import _beat, _broker, _cancellation, _executor, _groups, _pending, _prefetch, _store  # noqa: E402
 from elasticcode._transport import _client  # noqa: E402
 from elasticcode.celery import Backend, NotSupported  # noqa: E402
 
@@ -576,6 +576,32 @@ class Control(unittest.TestCase):
         with mock.patch.object(_client, "current") as network:
             network().ask.return_value = {"asOf": [{"group": 1, "index": "7"}, {"group": 2}]}
             self.assertRaisesRegex(Unreachable, "partition 2 has no quorum", _cancellation.purge, "mail.shop.add")
+            network().ask.side_effect = [{**network().ask.return_value, "nextPageToken": "more"}, {}]  # only the first page needs a leader
+            self.assertRaisesRegex(Unreachable, "partition 2 has no quorum", _cancellation.purge, "mail.shop.add")
+
+    def test_no_answer_comes_from_a_list_that_may_be_incomplete(self):
+        with shop.app.connection() as connection:
+            channel = connection.default_channel
+            readers = {
+                "is_revoked": lambda: _cancellation.is_revoked("id"),
+                "is_published": lambda: _cancellation.is_published("id"),
+                "report_if_ended": lambda: _cancellation.report_if_ended("", "id"),
+                "revoke": lambda: _cancellation.revoke("", "id", False),
+                "message_count": lambda: channel._size("mail"),
+            }
+            with mock.patch.object(_client, "current") as network, mock.patch.object(channel, "_sockets", return_value=["mail.shop.add"]):
+                network().ask.return_value = {"asOf": [{"group": 1, "index": "7"}, {"group": 2}]}
+                for name, read in readers.items():
+                    with self.subTest(name):
+                        self.assertRaisesRegex(Unreachable, "partition 2 has no quorum", read)
+
+    def test_a_retry_snoozes_until_its_revocation_can_be_checked(self):
+        executor = _executor.Executor(shop.app, "celery@host", "")
+        with mock.patch.object(_client, "current") as network, mock.patch.object(executor, "_request") as request, mock.patch.object(_executor, "_canvas"):
+            network().ask.return_value = {"asOf": [{"group": 2}]}
+            request().id = "id"
+            self.assertRaisesRegex(Snooze, "partition 2 has no quorum", executor.run, {"headers": {"retries": 1}})
+            request().execute_using_pool.assert_not_called()
 
     def test_revoke_fails_if_a_call_may_still_run(self):
         with mock.patch.object(_client, "current") as network:
