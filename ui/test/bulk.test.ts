@@ -33,6 +33,26 @@ test("all calls that match are cancelled, not only those that are shown", async 
   await visitor.done(page);
 });
 
+test("no action on all matches starts while a partition has no quorum", async () => {
+  await network.call("Tasks/Submit", { socket: "office.letter", data: '["wrong"]' });
+  await until("the call has failed", async () => !!(await network.call("Tasks/ListDead", { socket: "office.letter" })).letters);
+  for (const [path, ...actions] of [["runs", "Cancel…", "Retry…", "Export…"], ["runs?text=wrong", "Cancel…"], ["failures?socket=office.letter", "Retry…"]]) {
+    const page = await visitor.visit(`${network.url}/ui/${path}`);
+    await page.route("**/flow.v1.Tasks/ListCalls", async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), asOf: [{ group: 1, index: "7" }, { group: 2 }] } }));
+    for (const name of actions) {
+      await page.getByRole("button", { name }).first().click();
+      const dialog = page.getByRole("dialog");
+      await dialog.getByText("partition 2 has no quorum").waitFor();
+      assert.ok(await dialog.getByRole("button", { name: /^(Cancel|Retry|Export) \d+$/ }).isDisabled(), `${name} on ${path}`);
+      await page.keyboard.press("Escape");
+    }
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+    await visitor.done(page);
+  }
+  const { letters = [] } = await network.call("Tasks/ListDead", { socket: "office.letter" });
+  await network.call("Tasks/DropDead", { ids: letters.map(({ call }) => call?.id ?? "") });
+});
+
 test("new calls stay hidden until requested, and rows selected by keyboard export every digit", async () => {
   await network.run("office.report", "[1]");
   await network.run("office.report", "[9007199254740993]");

@@ -1,5 +1,6 @@
 import { useEffect, useRef, useState } from "react";
-import { callApi, dryRun, toApiError, type ApiError } from "../api/client";
+import { dryRun, toApiError, type ApiError } from "../api/client";
+import { listLatest } from "../api/lists";
 import type { CallRepair, RepairedCall } from "../api/messages";
 import { ActionButton } from "../common/action";
 import { CallLink } from "../common/call";
@@ -116,7 +117,7 @@ function RepairDialog({ socket, close }: { socket: string; close: () => void }) 
 async function* callsOf(socket: string, signal: AbortSignal): AsyncIterable<string[]> {
   let pageToken = "";
   do {
-    const page = await callApi("Tasks/ListCalls", { socket, durable: true, rows: batch, noTotal: true, pageToken }, signal);
+    const page = await listLatest({ socket, durable: true, rows: batch, noTotal: true, pageToken }, signal);
     yield (page.calls ?? []).map((call) => call.id ?? "");
     pageToken = page.nextPageToken ?? "";
   } while (pageToken);

@@ -1,4 +1,4 @@
-import { callApi } from "../api/client";
+import { listLatest, requireQuorums } from "../api/lists";
 import type { CallInfo, FindCallsRequest, ListCallsRequest } from "../api/messages";
 import { findCalls, type Search } from "./calls-search";
 
@@ -14,11 +14,12 @@ export async function* pages({ list, find, selected }: Targets, narrow: FindCall
   if (selected.length > 0) return yield selected.toSorted((a, b) => Number(b.received) - Number(a.received));
   // The node lists the calls in any of a request's states, so further states would widen the user's filter.
   const filter = list.states || list.unfinished || list.stalled ? { skipProtected: narrow.skipProtected } : narrow;
+  if (find) await requireQuorums(signal);
   let pageToken = "";
   do {
     const page = find
       ? await findCalls({ ...filter, ...find, inputs: false, rows: 100, pageToken }, signal)
-      : await callApi("Tasks/ListCalls", { ...filter, ...list, results, inputs: false, ascend: false, rows: results ? 100 : 1000, pageToken }, signal);
+      : await listLatest({ ...filter, ...list, results, inputs: false, ascend: false, rows: results ? 100 : 1000, pageToken }, signal);
     yield page.calls ?? [];
     pageToken = page.nextPageToken ?? "";
   } while (pageToken);

@@ -1,4 +1,5 @@
 import { callApi } from "../api/client";
+import { requireQuorums } from "../api/lists";
 import type { ListDeadRequest } from "../api/messages";
 
 /** Letter has the fields needed to retry a dead letter in order. */
@@ -13,6 +14,7 @@ interface Letter {
  * not included.
  */
 export async function collect(filter: ListDeadRequest, report: (found: number) => void, signal: AbortSignal): Promise<string[]> {
+  await requireQuorums(signal);
   const found: Letter[] = [];
   let pageToken = "";
   do {

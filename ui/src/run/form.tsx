@@ -1,6 +1,7 @@
 import { IconDown, IconRun } from "../common/icons";
 import { useEffect, useId, useRef, useState, type FormEvent } from "react";
 import { ApiError, callApi } from "../api/client";
+import { listLatest } from "../api/lists";
 import type { Object as ObjectJSON } from "../api/messages";
 import { ActionButton, useAction } from "../common/action";
 import type { ActionName } from "../common/action-names";
@@ -78,7 +79,7 @@ function Editor({ verb, socket, data = "", tags, runTags, instead, sent, related
     setDraft(draft);
   };
   const loadLastInput = async () => {
-    const id = (await callApi("Tasks/ListCalls", { socket, rows: 1, noTotal: true })).calls?.[0]?.id;
+    const id = (await listLatest({ socket, rows: 1, noTotal: true })).calls?.[0]?.id;
     if (!id) throw new ApiError("not_found", `${socket} has no earlier call.`);
     const names = blank.map(({ name }) => name);
     const last = asData((await callApi("Tasks/GetCall", { id, arguments: true })).arguments, { arguments: names });
