@@ -109,7 +109,7 @@ func (w *waiters) notify(call *messages.Call) {
 	for _, g := range w.byBatch[id.At(0)] {
 		taken = g.lacks(id) && g.tell(call) || taken
 	}
-	if !taken {
+	if !taken && !call.Kind.IsStep() { // a step belongs to no batch
 		w.lately.add(id, call)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
 	"github.com/elasticcode/flow/internal/state/partition/state/codec"
 	"github.com/elasticcode/flow/internal/state/partition/state/gap"
+	"github.com/elasticcode/flow/internal/state/partition/state/metric"
 	"github.com/elasticcode/flow/internal/state/partition/state/processor"
 	"github.com/elasticcode/flow/internal/state/partition/state/slot"
 	"github.com/elasticcode/flow/internal/state/partition/state/socket"
@@ -67,6 +68,8 @@ type Context struct {
 	Previous  proto.Message // the previous command
 	gaps      *gap.List     // nil until Gaps has loaded them
 
+	unsavedSteps []*metric.Step // the series of steps that the entry has changed
+
 	Published Published // by the current command, including all parcels of a Deliver
 
 	// State of the current command.
@@ -100,6 +103,7 @@ func Fail(format string, args ...any) { codec.Fail(format, args...) }
 func New(tx kv.Tx, group messages.GroupID, now int64, recent *Recent, receivePlug func(*Context, *messages.Arrive)) *Context {
 	ctx := &Context{Tx: tx, Group: group, Now: now, Recent: recent, ReceivePlug: receivePlug, Partition: LoadPartition(tx), Entities: recent.Entities, Coalesced: Coalesced{Row: recent.row}}
 	recent.Entities = Entities{} // restored by Save, so that a failed entry leaves nothing cached
+	recent.Calls.Postpone(nil)   // likewise
 	if !recent.Uncached {
 		if ctx.active == nil {
 			ctx.active = new(cache.Active)
@@ -152,6 +156,7 @@ func (ctx *Context) write() {
 	ctx.Processors.Write(func(p *processor.Processor) { p.SaveState(ctx.Tx) })
 	ctx.Slots.Write(func(l *slot.Slot) { l.Save(ctx.Tx) })
 	ctx.writeLimits()
+	ctx.saveSteps()
 	ctx.Partition.save(ctx.Tx)
 }
 

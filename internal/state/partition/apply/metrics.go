@@ -62,12 +62,37 @@ func (ctx *Context) recordStep(k *socket.Socket, c *messages.Call, update func(*
 
 // recordNamed updates the current row of one of a socket's series of steps or child calls.
 func recordNamed(ctx *Context, k *socket.Socket, name string, update func(*metric.Row)) {
-	step, dropped := metric.OpenStep(ctx.Tx, k.Number, name, ctx.Now)
-	if dropped && ctx.Partition.Metrics.Bytes > 0 {
-		ctx.scheduleCompaction(ctx.Now)
-	}
+	step := ctx.openStep(k, name)
 	update(ctx.openRow(step.Series, &step.Head))
-	step.Save(ctx.Tx)
+}
+
+// openStep returns the series that counts a name. It is saved at the end of the entry, or earlier.
+func (ctx *Context) openStep(k *socket.Socket, name string) *metric.Step {
+	for _, step := range ctx.unsavedSteps {
+		if step.Socket == k.Number && step.Name == name {
+			return step
+		}
+	}
+	step := metric.LoadStep(ctx.Tx, k.Number, name)
+	if step == nil || len(ctx.unsavedSteps) == few {
+		ctx.saveSteps()
+	}
+	if step == nil {
+		var dropped bool
+		if step, dropped = metric.OpenStep(ctx.Tx, k.Number, name, ctx.Now); dropped && ctx.Partition.Metrics.Bytes > 0 {
+			ctx.scheduleCompaction(ctx.Now)
+		}
+	}
+	ctx.unsavedSteps = append(ctx.unsavedSteps, step)
+	return step
+}
+
+// saveSteps writes the changed series of steps. It must precede a scan of them.
+func (ctx *Context) saveSteps() {
+	for _, step := range ctx.unsavedSteps {
+		step.Save(ctx.Tx)
+	}
+	ctx.unsavedSteps = ctx.unsavedSteps[:0]
 }
 
 // openRows returns the current rows of a socket and of the partition's total. A row is nil if the
@@ -96,6 +121,7 @@ func (ctx *Context) DropMetrics(k *socket.Socket) {
 		ctx.scheduleCompaction(ctx.Now)
 	}
 	k.Metrics = metric.Head{}
+	ctx.saveSteps()
 	for _, step := range metric.Steps(ctx.Tx, k.Number) {
 		step.Drop(ctx.Tx)
 	}

@@ -31,6 +31,13 @@ var Commands = []apply.Command{apply.On(EnqueueBatch), apply.On(Complete), apply
 // Complete ends an attempt. It has an effect only while the slot holds the lease for that attempt,
 // so a late or duplicate result changes nothing.
 func Complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messages.Error) {
+	reply, refusal := complete(ctx, c)
+	ctx.Recent.Calls.Flush(ctx.Tx)
+	return reply, refusal
+}
+
+// complete is like Complete, but can leave a record postponed. See LeaseClaimed.
+func complete(ctx *apply.Context, c *messages.Complete) (*messages.Reply, *messages.Error) {
 	id := messages.CallIDFrom(c.Call)
 	last := messages.Outcome_BAD_RESULT
 	if ctx.Partition.Level >= messages.LevelDurable {
@@ -114,14 +121,18 @@ func CompleteBatch(ctx *apply.Context, b *messages.CompleteBatch) (*messages.Rep
 	all, same := &messages.Replies{Replies: make([]*messages.Reply, 0, len(b.Completes))}, true
 	ctx.Effects = make([]proto.Message, 0, 2*len(b.Completes)) // one end and one start per attempt
 	for _, c := range b.Completes {
+		if !replacesPostponed(ctx, c) {
+			ctx.Recent.Calls.Flush(ctx.Tx)
+		}
 		ctx.Same = false
-		reply, refusal := Complete(ctx, c)
+		reply, refusal := complete(ctx, c)
 		if refusal != nil {
 			reply = ctx.Unchanged(messages.Refused(refusal).Reply)
 		}
 		same = same && ctx.Same
 		all.Replies = append(all.Replies, reply)
 	}
+	ctx.Recent.Calls.Flush(ctx.Tx)
 	ctx.Same = same
 	return &messages.Reply{Result: &messages.Reply_Replies{Replies: all}}, nil
 }

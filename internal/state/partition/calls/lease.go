@@ -128,10 +128,12 @@ func leaseTo(ctx *apply.Context, p *processor.Processor, k *socket.Socket, rec *
 	actordata.LeaseMaps(ctx, start, rec)
 	ratelimits.AddSpacings(ctx.Tx, start, p, function, rec)
 	start.HomeWait, start.Claimed = wait, claimant != nil
-	if rec.Journaled() {
-		ctx.Journals.Leased(ctx, p, rec, start, warm)
+	if claimant == nil { // SettleOffer has prepared a claimed turn
+		if rec.Journaled() {
+			ctx.Journals.Leased(ctx, p, rec, start, warm)
+		}
+		AddChanges(ctx.Tx, start, p, rec)
 	}
-	AddChanges(ctx.Tx, start, p, rec)
 	if p.Config.GetCanary() != nil {
 		canaries.CountStart(ctx, k, rec)
 	}

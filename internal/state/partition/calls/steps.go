@@ -1,6 +1,8 @@
 package calls
 
 import (
+	"bytes"
+
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition/apply"
 	"github.com/elasticcode/flow/internal/state/partition/overload"
@@ -103,15 +105,26 @@ func TurnOffer(ctx *apply.Context, p *processor.Processor, rec *call.Record, inp
 	return &messages.TurnOffer{Input: input, Time: ctx.Now, Timelimit: timeLimit(p, k, rec), MaxRetries: uint32(retries), Trace: messages.Follows(rec.Trace)}
 }
 
-// LeaseClaimed leases a suspended call to the slot that has claimed its planned turn, and writes its
-// record. The lease replaces that of the step, so it needs no credit.
-func LeaseClaimed(ctx *apply.Context, k *socket.Socket, rec *call.Record, l *slot.Slot) {
+// LeaseClaimed leases a suspended call to the slot that has claimed its planned turn. The lease replaces
+// that of the step, so it needs no credit. The caller adds the turn to the start.
+//
+// The turn's outcome usually follows in the same command and replaces the record, so its write is postponed.
+func LeaseClaimed(ctx *apply.Context, k *socket.Socket, rec *call.Record, l *slot.Slot) *messages.Start {
 	unhold(ctx, k, rec)
 	stateindex.Leave(ctx.Tx, k.Number, rec.Seq)
 	ctx.Leave(k, messages.CallState_QUEUED, rec.Size)
 	rec.TurnOffered, rec.Affinity, rec.Node = false, uint32(l.Index)+1, l.Node
-	leaseTo(ctx, ctx.Processor(l.Processor), k, rec, ctx.Recent.Calls.Arguments(ctx.Tx, rec), l)
-	ctx.Recent.Calls.Put(ctx.Tx, rec)
+	start := leaseTo(ctx, ctx.Processor(l.Processor), k, rec, ctx.Recent.Calls.Arguments(ctx.Tx, rec), l)
+	ctx.Recent.Calls.Postpone(rec)
+	return start
+}
+
+// replacesPostponed reports whether an outcome is the ordinary end of the turn that was just claimed. Any other
+// outcome could read that call's stored record.
+func replacesPostponed(ctx *apply.Context, c *messages.Complete) bool {
+	rec := ctx.Recent.Calls.Postponed()
+	return rec != nil && !ctx.Recent.Uncached && (c.Outcome == messages.Outcome_OK || c.Outcome == messages.Outcome_SUSPENDED) &&
+		bytes.Equal(c.Call, rec.Id) && c.Attempt == rec.Attempt && c.Session == rec.Session && c.Slot == rec.Slot
 }
 
 // HoldStalled holds a call that is RUNNING without a lease, and writes its record.

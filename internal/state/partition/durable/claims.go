@@ -70,7 +70,8 @@ func (Journals) SettleOffer(ctx *apply.Context, l *slot.Slot, step *call.Record,
 		h.EndChild(ctx.Tx, child, false)
 		h.Next = journal.Plan{Time: c.Claim, Through: h.Inputs, Claimed: true}
 		h.Save(ctx.Tx)
-		calls.LeaseClaimed(ctx, k, rec, l)
+		start := calls.LeaseClaimed(ctx, k, rec, l)
+		addTurn(ctx.Tx, ctx.Partition.Level, h, start, []*messages.TurnInput{in}, true)
 		return true
 	default:
 		rec.ClaimRefused = true // each refusal costs a replay

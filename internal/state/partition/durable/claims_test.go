@@ -303,3 +303,32 @@ func TestTurnWithMoreRequestsOffersNothing(t *testing.T) {
 	want(t, "offer", offer.Of(w.stepIn(w.suspend(w.begin("f"), changes))), nil)
 	want(t, "attempt", w.turn("f").Attempt, 2)
 }
+
+// The record of a claimed turn is written late. Whatever follows the claim in its command must see it.
+func TestEveryOutcomeAfterAClaimSeesTheLease(t *testing.T) {
+	const running, queued = messages.CallState_RUNNING, messages.CallState_QUEUED
+	for name, c := range map[string]struct {
+		change func(turn *messages.Complete)
+		reply  messages.CallState // 0 for a rejection
+		stored messages.CallState
+	}{
+		"the turn":        {func(*messages.Complete) {}, queued, queued},
+		"another attempt": {func(turn *messages.Complete) { turn.Attempt++ }, running, running},
+		"another session": {func(turn *messages.Complete) { turn.Session = "b/1" }, running, running},
+		"another slot":    {func(turn *messages.Complete) { turn.Slot = "t" }, running, running},
+		"a restart": {func(turn *messages.Complete) {
+			turn.Outcome, turn.Restart, turn.Changes = messages.Outcome_RELEASED, true, nil
+		}, running, running},
+		"a missing value": {func(turn *messages.Complete) {
+			turn.Outcome, turn.Result = messages.Outcome_OK, messages.Reference{Size: 1 << 20}.Value()
+		}, 0, running},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			m := claimOf(w.firstStep(), w.Now, sends(step(2, "a")))
+			c.change(m.Completes[1])
+			want(t, "reply", w.Do(m).Reply.GetReplies().Replies[1].GetCompleted().GetState(), c.reply)
+			want(t, "stored state", w.Get("f").State, c.stored)
+		})
+	}
+}

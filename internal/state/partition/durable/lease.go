@@ -51,20 +51,13 @@ func (Journals) Leased(ctx *apply.Context, p *processor.Processor, rec *call.Rec
 		call.CachePlace(ctx.Tx, rec)
 		h, inputs := prepareTurn(ctx, p, rec, start, served)
 		addTurn(ctx.Tx, ctx.Partition.Level, h, start, inputs, warm)
-		if ctx.Partition.Level >= messages.LevelJournalChecks {
-			addAnswerChecks(ctx.Tx, h, start.Turn)
-		}
 		commit = h.Commit()
 	} else if rec.Kind.IsStep() {
 		parent, h, open := calls.PeekParent(ctx, rec)
-		commit = addStep(ctx.Tx, rec, parent, h, start, served, warm)
+		commit = addStep(ctx.Tx, ctx.Partition.Level, rec, parent, h, start, served, warm)
 		if open && start.Turn != nil && isReserved(parent, rec) && commit == p.Config.Commit && isQuiet(ctx, parent, h) {
 			start.Turn.Step.Offer = calls.TurnOffer(ctx, p, parent, h.Inputs+1)
 		}
-	}
-	if start.Turn != nil {
-		start.Turn.RecordsPatches = ctx.Partition.Level >= messages.LevelPatches
-		start.Turn.Matches = ctx.Partition.Level >= messages.Level070
 	}
 	useCode(ctx.Tx, start, commit, served)
 	rec.Commit = start.Commit
@@ -76,28 +69,17 @@ func LeasedAgain(view kv.View, rec *call.Record, start *messages.Start, slotComm
 	if rec.Kind.Durable() {
 		h, level := journal.MustLoad(view, rec.Seq), apply.LoadPartition(view).Level
 		addTurn(view, level, h, start, h.InputsAfter(view, h.Delivered, h.Next.Through), false)
-		if level >= messages.LevelJournalChecks {
-			addAnswerChecks(view, h, start.Turn)
-		}
 		useCode(view, start, h.Commit(), slotCommit)
 	} else if rec.Kind.IsStep() {
 		parent, h, _ := journal.ParentOfStep(view, rec)
-		useCode(view, start, addStep(view, rec, parent, h, start, slotCommit, false), slotCommit)
+		useCode(view, start, addStep(view, apply.LoadPartition(view).Level, rec, parent, h, start, slotCommit, false), slotCommit)
 	} else if commit := rec.Step.GetCommit(); commit != "" {
 		useCode(view, start, commit, slotCommit)
 	}
-	if start.Turn != nil {
-		level := apply.LoadPartition(view).Level
-		start.Turn.RecordsPatches, start.Turn.Matches = level >= messages.LevelPatches, level >= messages.Level070
-	}
 }
 
-// prepareTurn pins and plans the turn of a start. It returns the call's head, which is read-only, and the turn's inputs.
+// prepareTurn pins and plans the turn of a start. It returns the call's head and the turn's inputs.
 func prepareTurn(ctx *apply.Context, p *processor.Processor, rec *call.Record, start *messages.Start, served string) (h *journal.Head, inputs []*messages.TurnInput) {
-	if start.Claimed { // SettleOffer has done both
-		h, _ = journal.Peek(ctx.Tx, rec.Seq)
-		return h, h.InputsAfter(ctx.Tx, h.Delivered, h.Next.Through)
-	}
 	h = prepare(ctx, p, rec, start.Code)
 	if !messages.CanPrepare(served, h.Commit()) {
 		moveTo(ctx, p, rec, h, served)
@@ -211,14 +193,18 @@ func OpenTurn(view kv.View, h *journal.Head) *messages.Turn {
 	return t
 }
 
+// newTurnStart returns what all turns and steps of a round have in common.
+func newTurnStart(level uint32, h *journal.Head) *messages.TurnStart {
+	return &messages.TurnStart{Seed: h.Seed[:], Salt: []byte(h.Salt), Round: h.Number, Runtime: h.Runtime, Version: h.Version, Rewinds: h.Rewind.Count,
+		RecordsPatches: level >= messages.LevelPatches, Matches: level >= messages.Level070}
+}
+
 // addTurn adds the planned turn to a start.
 func addTurn(view kv.View, level uint32, h *journal.Head, start *messages.Start, inputs []*messages.TurnInput, warm bool) {
-	t := &messages.TurnStart{
-		Turn: plannedTurn(view, h),
-		Seed: h.Seed[:], Salt: []byte(h.Salt), Round: h.Number, Tag: h.Tag, Upgrade: h.Trial != "", Runtime: Runtime(level, h), Version: h.Version,
-	}
+	t := newTurnStart(level, h)
+	t.Turn, t.Tag, t.Upgrade, t.Runtime = plannedTurn(view, h), h.Tag, h.Trial != "", Runtime(level, h)
 	t.Turn.Number, t.Turn.Inputs = h.Turns+1, inputs
-	if t.Rewinds = h.Rewind.Count; h.TriesRewind() {
+	if h.TriesRewind() {
 		t.Turn = trialTurn(view, h)
 	}
 	if plant.On(plant.TagIsCounter) && t.Tag != 0 {
@@ -229,6 +215,9 @@ func addTurn(view kv.View, level uint32, h *journal.Head, start *messages.Start,
 	}
 	if !warm || t.Tag == 0 {
 		t.History = shortHistory(view, h, t.Turn.Number-1)
+	}
+	if level >= messages.LevelJournalChecks {
+		addAnswerChecks(view, h, t)
 	}
 	start.Turn = t
 	if args := h.Arguments(view); args != nil {

@@ -130,3 +130,24 @@ func TestChildCallsAreMeasuredApartFromSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestStepsThatEndInOneCommandAreAllCounted(t *testing.T) {
+	w := newWorld(t)
+	const names = 12 // more than an entry keeps unsaved
+	changes := sends()
+	for i := range uint32(3 * names) {
+		changes.Requests = append(changes.Requests, step(i+1, fmt.Sprint("name", i%names)))
+	}
+	for _, call := range []string{"first", "second"} { // the first call creates the series
+		ends := new(messages.CompleteBatch)
+		for _, s := range Starts(w.suspend(w.begin(call), changes)) {
+			ends.Completes = append(ends.Completes, CompleteOf(s))
+		}
+		w.Do(ends)
+	}
+	rows := w.stepRows("F", 0)
+	want(t, "series", len(rows), names)
+	for name, row := range rows {
+		want(t, name, row.Succeeded, 6)
+	}
+}

@@ -85,7 +85,7 @@ func stepLimit(ctx *apply.Context, r *messages.Request) string {
 // run. That is the parent's, which an upgrade can change. parent is nil if its round is over. The start
 // then gets no turn, and the slot reports a stall. The same happens if the parent must move to the served
 // code first.
-func addStep(view kv.View, rec, parent *call.Record, h *journal.Head, start *messages.Start, served string, warm bool) (commit string) {
+func addStep(view kv.View, level uint32, rec, parent *call.Record, h *journal.Head, start *messages.Start, served string, warm bool) (commit string) {
 	if parent == nil {
 		return rec.Step.Commit
 	}
@@ -93,8 +93,9 @@ func addStep(view kv.View, rec, parent *call.Record, h *journal.Head, start *mes
 		return h.Pin
 	}
 	closure := rec.Step.Closure
-	t := &messages.TurnStart{Turn: &messages.Turn{Number: closure.Turn + 1}, Seed: h.Seed[:], Salt: []byte(h.Salt), Round: h.Number, Tag: closure.Tag, Runtime: h.Runtime, Version: h.Version,
-		Rewinds: h.Rewind.Count, Step: &messages.StepStart{Parent: parent.Id, Kind: parent.Kind, Request: rec.Step.Request, Name: closure.Name}}
+	t := newTurnStart(level, h)
+	t.Turn, t.Tag = &messages.Turn{Number: closure.Turn + 1}, closure.Tag
+	t.Step = &messages.StepStart{Parent: parent.Id, Kind: parent.Kind, Request: rec.Step.Request, Name: closure.Name}
 	if !warm {
 		t.History = shortHistory(view, h, closure.Turn)
 	}

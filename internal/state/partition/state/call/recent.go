@@ -17,6 +17,8 @@ type Recent struct {
 	records cache.Numbered[*Record]
 	blocks  cache.Cache[uint64, *Block]
 	scratch []byte
+
+	postponed *Record // see Postpone
 }
 
 // Put writes a record. The caller must not change it any more.
@@ -34,8 +36,29 @@ func (m *Recent) Put(tx kv.Tx, r *Record) {
 	}
 }
 
+// Postpone is like Put, but only Take sees the record until Flush. That saves the write if the record is
+// taken first, and the caller of Take must then write it.
+func (m *Recent) Postpone(r *Record) { m.postponed = r }
+
+// Postponed returns the record that Flush would write, or nil.
+func (m *Recent) Postponed() *Record { return m.postponed }
+
+// Flush writes the postponed record, if there is one.
+func (m *Recent) Flush(tx kv.Tx) {
+	if r := m.postponed; r != nil {
+		m.postponed = nil
+		m.Put(tx, r)
+	}
+}
+
 // Take reads a record, as Get does. It is the caller's, who may change it.
-func (m *Recent) Take(view kv.View, seq uint64) (*Record, bool) { return m.read(view, seq, false) }
+func (m *Recent) Take(view kv.View, seq uint64) (*Record, bool) {
+	if r := m.postponed; r != nil && r.Seq == seq {
+		m.postponed = nil
+		return r, true
+	}
+	return m.read(view, seq, false)
+}
 
 // Peek is like Take, but the caller must neither change nor keep the record.
 func (m *Recent) Peek(view kv.View, seq uint64) (*Record, bool) { return m.read(view, seq, true) }

@@ -59,15 +59,23 @@ func Steps(view kv.View, socket uint32) (all []*Step) {
 	return all
 }
 
+// LoadStep returns the series with a name, or nil. The caller must save it after a change.
+func LoadStep(view kv.View, socket uint32, name string) *Step {
+	key := stepKey(socket, name)
+	if s := cache.Decoded[Step](view, key); s != nil { // it can be changed, because Save then replaces the cached bytes
+		return s
+	}
+	if value, ok := view.Get(key); ok {
+		return readStep(socket, name, value)
+	}
+	return nil
+}
+
 // OpenStep returns the series that counts a step, and creates it if necessary. It also reports whether
 // it has dropped an idle series to make room. The caller must save the result.
 func OpenStep(tx kv.Tx, socket uint32, name string, now int64) (_ *Step, dropped bool) {
-	key := stepKey(socket, name)
-	if s := cache.Decoded[Step](tx, key); s != nil { // it can be changed, because Save then replaces the cached bytes
+	if s := LoadStep(tx, socket, name); s != nil {
 		return s, false
-	}
-	if value, ok := tx.Get(key); ok {
-		return readStep(socket, name, value), false
 	}
 	var others, idlest *Step
 	if value, ok := tx.Get(stepKey(socket, "")); ok {
