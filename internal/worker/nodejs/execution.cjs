@@ -190,7 +190,8 @@ class Execution extends Transaction {
     this.requireVersion2('step');
     const child = this.add(new Child({ kind: 'step', target: name, ...options, args: '' }, null), `step\n${name}`);
     child.returns = returns && AsyncResource.bind(returns);
-    if (this.running) this.steps.set(child, AsyncResource.bind((/** @type {Parameters<Closure>[0]} */ enter) => enter(code)));
+    const context = new AsyncResource('FlowStep'); // AsyncResource.bind() is several times slower
+    if (this.running) this.steps.set(child, (enter) => context.runInAsyncScope(enter, undefined, code));
     return child.pending(() => this.cancel(child));
   }
 

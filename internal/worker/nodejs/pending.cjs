@@ -2,13 +2,38 @@
 // The promises that a durable function awaits, and the source lines that created them.
 
 const { dirname } = require('node:path');
+const { Cache } = require('./cache.cjs');
 const shields = require('./shields.cjs');
 
 const RUNNER = dirname(__dirname); // contains the runner and the package
 
+/** The lines that were found, by the positions of the user's frames. @type {InstanceType<typeof Cache<string>>} */
+const lines = new Cache();
+
+/** Returns the innermost FILE:LINE of user code in a formatted stack. @param {unknown} stack */
+function lineIn(stack) {
+  for (const frame of String(stack).split('\n')) {
+    const found = !frame.includes(RUNNER) && !/[( ]node:/.test(frame) && /([^\\/( ]+?)(?:\?[^\\/]*)?:(\d+):\d+\)?$/.exec(frame);
+    if (found) return `${found[1].replace(/(%[\dA-F]{2})+/g, (escaped) => Buffer.from(escaped.replaceAll('%', ''), 'hex').toString())}:${found[2]}`;
+  }
+  return '';
+}
+
+/** Identifies the user's frames. The hash distinguishes the versions of a file that was loaded again. @param {NodeJS.CallSite[]} frames */
+function positionsOf(frames) {
+  let positions = '';
+  for (const frame of frames) {
+    const file = frame.getFileName() ?? '';
+    if (!file.startsWith(RUNNER) && !file.startsWith('node:')) positions += `${file} ${frame.getScriptHash?.()} ${frame.getPosition()}\n`;
+  }
+  return positions;
+}
+
 /** A position in the user's code. Formatting a stack is slow, so a replay only captures it. */
 class Site {
   stack = '';
+  /** @type {string | undefined} */
+  #line;
 
   constructor() {
     Error.captureStackTrace(this, Site);
@@ -16,11 +41,27 @@ class Site {
 
   /** Returns FILE:LINE, with the file's base name. */
   toString() {
-    for (const frame of String(this.stack).split('\n')) {
-      const found = !frame.includes(RUNNER) && !/[( ]node:/.test(frame) && /([^\\/( ]+?)(?:\?[^\\/]*)?:(\d+):\d+\)?$/.exec(frame);
-      if (found) return `${found[1].replace(/(%[\dA-F]{2})+/g, (escaped) => Buffer.from(escaped.replaceAll('%', ''), 'hex').toString())}:${found[2]}`;
+    return (this.#line ??= this.#find());
+  }
+
+  /** V8 formats a stack when it is first read. The usual formatter applies source maps, so it runs only once for each position. */
+  #find() {
+    const format = Error.prepareStackTrace;
+    if (typeof format !== 'function') return lineIn(this.stack);
+    /** @type {string | undefined} */
+    let line;
+    // Reflect.set does not throw if the program has frozen Error.
+    Reflect.set(Error, 'prepareStackTrace', (/** @type {Error} */ site, /** @type {NodeJS.CallSite[]} */ frames) => {
+      const positions = positionsOf(frames);
+      line = lines.peek(positions);
+      if (line === undefined) lines.put(positions, (line = lineIn(format.call(Error, site, frames))));
+    });
+    try {
+      const { stack } = this;
+      return line ?? lineIn(stack);
+    } finally {
+      Reflect.set(Error, 'prepareStackTrace', format);
     }
-    return '';
   }
 }
 

@@ -29,6 +29,9 @@ class SerialScheduler {
     this.socket = null;
     // All calls have one signal, because an interruption ends the process.
     this.aborts = new AbortController();
+    /** The functions that have run a turn or a step. @type {Set<string>} */
+    this.durables = new Set();
+    this.keepsHandler = false; // see wait
     this.lending = new Lending(() => runner.running()?.seq ?? null);
     // Active resources are listed after each call, and these two would add a tenth to its cost.
     // Only those that keep the loop alive are listed
@@ -93,6 +96,7 @@ class SerialScheduler {
         pipe.writeBegun(begins, request.seq);
         if (!begins) continue;
       }
+      if (this.keepsHandler && !this.durables.has(request.target.name)) this.removeHandler();
       this.runner.variables.reset();
       const call = (this.call = new Call(this.runner, request, this.aborts));
       const json = request.arguments;
@@ -103,14 +107,26 @@ class SerialScheduler {
     this.socket?.resume();
   }
 
-  /** @param {AnyCall} call @param {Promise<import('./pipe.cjs').Answer>} running */
+  /**
+   * Handles SIGTERM only while a call waits, since a CPU-bound function would never run the handler. Turns and steps always
+   * wait, so they keep the handler for each other. That saves ten system calls, unless the program has a handler too.
+   * @param {AnyCall} call @param {Promise<import('./pipe.cjs').Answer>} running
+   */
   wait(call, running) {
     this.pause();
-    process.on('SIGTERM', this.interrupt); // only while waiting, since a CPU-bound function would never run the handler
+    if (!this.keepsHandler) process.on('SIGTERM', this.interrupt);
     void running.then((answer) => {
-      process.off('SIGTERM', this.interrupt);
+      const handlers = call.durable ? process.listeners('SIGTERM') : [];
+      this.keepsHandler = handlers.length === 1 && handlers[0] === this.interrupt;
+      if (this.keepsHandler) this.durables.add(call.target.name);
+      else this.removeHandler();
       this.serve(this.respond(call, answer));
     });
+  }
+
+  removeHandler() {
+    this.keepsHandler = false;
+    process.off('SIGTERM', this.interrupt);
   }
 
   /** Reports whether a call may start. @param {import('./pipe.cjs').Request} request */
@@ -122,8 +138,11 @@ class SerialScheduler {
   respond(call, answer) {
     const next = call.interruption ? undefined : this.requests.take();
     const begins = next !== undefined && this.begins(next);
-    call.end(answer, begins);
-    if (next && !begins) pipe.writeBegun(false, next.seq);
+    pipe.batch(() => {
+      call.end(answer, begins);
+      if (next && !begins) pipe.writeBegun(false, next.seq);
+    });
+    pipe.flush();
     if (call.interruption) exit(0);
     return begins ? next : undefined;
   }
@@ -157,8 +176,13 @@ class SerialScheduler {
     exit(1);
   }
 
-  /** Handles SIGTERM while a call waits: it reached its time limit, or was cancelled. */
+  /** Handles SIGTERM. The waiting call has reached its time limit, or was cancelled. Between calls, the signal has its default effect. */
   interrupt = () => {
+    if (this.isIdle()) {
+      this.removeHandler();
+      if (!process.listenerCount('SIGTERM')) process.kill(process.pid, 'SIGTERM');
+      return;
+    }
     const { call, aborts: { signal } } = this;
     const cleansUp = signal.onabort || require('node:events').getEventListeners(signal, 'abort').length || call?.expected?.length;
     call?.interrupt();
