@@ -176,7 +176,8 @@ class App:
 
     def around_step(self, closure: Callable[..., Any]) -> Callable[..., Any]:
         """Puts the closure of a step inside the hooks."""
-        return call_hooks.wrap(closure, self.around_async if call_hooks.is_async(closure) else self.around, self.wait)
+        is_async = (self.around or self.around_async) and call_hooks.is_async(closure)
+        return call_hooks.wrap(closure, self.around_async if is_async else self.around, self.wait)
 
     def manifest(self) -> bytes:
         functions = [with_limits(entry, everything=index == 0) for index, entry in enumerate(self.declared["functions"])]

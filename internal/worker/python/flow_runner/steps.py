@@ -15,12 +15,15 @@ from .bundled._values._files import step_source
 from .bundled._values._rejection import Rejected
 from .contexts import adopt, claim_locals, claim_shareable_locals
 from .inputs import Fetched
+from .results import PLAIN
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
     from .attempts import Attempt
+
+UNFETCHED = Fetched("")  # the node fetches no blobs for a step
 
 
 class Step:
@@ -47,7 +50,7 @@ class Step:
         attempt.function = self  # type: ignore
         self.closure.restore()
         flow_runner.step.set(attempt.context["step"]["name"])
-        step_source.set(Fetched(""))
+        step_source.set(UNFETCHED)
         if attempt.checkpoint:
             appender().last = attempt.last_checkpoint
 
@@ -58,6 +61,8 @@ class Step:
         """Runs the closure in a worker that runs one call at a time, like a plain function."""
         self.enter(appender)
         value = self.hooked(self.closure.function)()
+        if type(value) in PLAIN:
+            return value
         return self.attempt.runner.state.wait(settled(value)) if inspect.isawaitable(value) else checked(value)
 
     async def run_shared(self, appender: Callable[[], Any], is_interrupted: Callable[[], bool]) -> Any:

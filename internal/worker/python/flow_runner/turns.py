@@ -173,7 +173,7 @@ def replay(entry: Entry, attempt: Attempt, call: bytes) -> Iterator[None]:
 
 
 def find_step(entry: Entry, attempt: Attempt) -> Any:
-    from .steps import Step  # slow to import
+    from flow_runner.steps import Step  # slow to import, and a relative import is slow to repeat
 
     closure = entry.execution.closure(attempt.context["step"]["request"])
     if closure is None:

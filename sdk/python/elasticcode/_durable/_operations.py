@@ -11,6 +11,7 @@ import re
 import sys
 from collections import deque
 from contextvars import Context
+from functools import lru_cache
 from hashlib import sha256
 from typing import TYPE_CHECKING, Any, Callable
 
@@ -86,12 +87,16 @@ class Operations(Transaction):
     def submit(self, fields: dict[str, Any], args: str, tree: str = "") -> Request:
         self.check_change()
         if fields.get("kind") == "publish":
-            return self._add(Request(fields, args), f"publish\n{fields['target']}\n{fields.get('routing_key', '')}\n{_canonical(args)}")
-        return self._add(Request(fields, args, tree), f"workflow\n{_canonical(tree)}\n{_canonical(args)}" if tree else f"call\n{fields['target']}\n{_canonical(args)}")
+            return self._add(Request(fields, args), _digest(f"publish\n{fields['target']}\n{fields.get('routing_key', '')}\n{_canonical(args)}"))
+        target = f"workflow\n{_canonical(tree)}" if tree else f"call\n{fields['target']}"
+        return self._add(Request(fields, args, tree), _digest(f"{target}\n{_canonical(args)}"))
 
     def step(self, name: str, function: Callable[[], Any], policy: Json) -> Request:
         self.check_change()
-        request = self._add(Request({"kind": "step", "target": name, **({"policy": policy} if policy else {})}), f"step\n{name}")
+        fields: dict[str, Any] = {"kind": "step", "target": name}
+        if policy:
+            fields["policy"] = policy
+        request = self._add(Request(fields), _step_digest(name))
         self._closures[request] = Closure(function, self._initial)
         return request
 
@@ -122,21 +127,21 @@ class Operations(Transaction):
         target = fields["target"] if receiver is None else f"{receiver.fields['digest']}\n{receiver.fields['ordinal']}"
         match = [fields["match"]] if "match" in fields else []
         details = _sorted_json([fields["event"], fields.get("path", ""), fields.get("refusal"), sorted(fields.get("tags", ())), *match])
-        return self._add(request, f"{fields['kind']}\n{target}\n{details}\n{_canonical(args)}")
+        return self._add(request, _digest(f"{fields['kind']}\n{target}\n{details}\n{_canonical(args)}"))
 
     def cancel(self, request: Request) -> None:
         self.loop.check()
         if request.outcome is None and not request.cancelled:
             request.cancelled = True
-            cancellation = self._add(Request({"kind": "cancel"}), f"cancel\n{request.fields['digest']}\n{request.fields['ordinal']}")
+            cancellation = self._add(Request({"kind": "cancel"}), _digest(f"cancel\n{request.fields['digest']}\n{request.fields['ordinal']}"))
             cancellation.cancels = request
             cancellation.fields["line"] = cancellation.fields["line"] or request.fields["line"]
 
-    def _add(self, request: Request, identity: str) -> Request:
-        digest = sha256(identity.encode()).hexdigest()[:32]
+    def _add(self, request: Request, digest: str) -> Request:
         ordinal = self._ordinals.get(digest, 0)
         self._ordinals[digest] = ordinal + 1
-        request.fields.update(digest=digest, ordinal=ordinal, line=self.loop.line())
+        fields = request.fields
+        fields["digest"], fields["ordinal"], fields["line"] = digest, ordinal, self.loop.line(2)
         self._unsent[digest, ordinal] = request
         return request
 
@@ -249,6 +254,15 @@ class Operations(Transaction):
 def resolve(future: asyncio.Future[Any]) -> None:
     if not future.done():
         future.set_result(None)
+
+
+def _digest(identity: str) -> str:
+    return sha256(identity.encode()).hexdigest()[:32]
+
+
+@lru_cache(maxsize=1024)
+def _step_digest(name: str) -> str:
+    return _digest(f"step\n{name}")
 
 
 def _canonical(text: str) -> str:

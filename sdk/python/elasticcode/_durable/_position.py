@@ -29,10 +29,8 @@ class Position:
 
     def line(self) -> str:
         """Returns the innermost line of user code at which the function waits, or at which it raised."""
-        if self.loop.tasks:
-            for frame in _awaiting(next(iter(self.loop.tasks)))[::-1]:  # the main task, or the oldest one that has outlived it
-                if name := self.loop.user_file(frame):
-                    return f"{name}:{frame.f_lineno}"
+        if line := self.loop.waiting_line():
+            return line
         if self.error is not None:
             for frame, number in reversed(list(traceback.walk_tb(self.error.__traceback__))):
                 if name := self.loop.user_file(frame):

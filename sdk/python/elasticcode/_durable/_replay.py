@@ -13,6 +13,7 @@ from collections import Counter, deque
 from collections.abc import Coroutine
 from contextvars import Context, copy_context
 from itertools import chain, islice
+from json.encoder import encode_basestring_ascii
 from operator import methodcaller
 from types import coroutine
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -125,8 +126,8 @@ class Execution(Operations):
         if self._waits and (waits := self._unanswered()):
             members.append(f'"awaits":[{",".join(map(wait_json, islice(waits.values(), _MAX_AWAITS)))}]')
         if awaited := self._awaited():
-            members.append('"waits":' + dumps(awaited))
-        members.append('"line":' + dumps(self._position().line()))
+            members.append(f'"waits":[{",".join(map(str, awaited))}]')
+        members.append('"line":' + encode_basestring_ascii(self.loop.waiting_line() or self._position().line()))
         return Ending("suspended", _object(members))
 
     def replay(self, turn: Json, any_deadline: bool = False, may_end: bool = False) -> None:
@@ -197,7 +198,8 @@ class Execution(Operations):
         self._inputs += turn.get("inputs", ())
         if self.version >= 2 and len(self._inputs) > 1:
             self._inputs = _in_order(self._inputs, self.version)
-        self._mark_outdated(turn)
+        if self._paused:
+            self._mark_outdated(turn)
         try:
             with loop:
                 if self._main is None:
@@ -205,13 +207,9 @@ class Execution(Operations):
                     context.run(current.set, self)
                     self._initial = context.copy()
                     self._main = context.run(loop.create_task, self._call())
-                    self._settle()
-                    self._review_waits()
-                    self._mark_outdated(turn)
+                    self._settle(turn)
                 while (self._inputs or self._deadline()) and self._next(turn):
-                    self._settle()
-                    self._review_waits()
-                    self._mark_outdated(turn)
+                    self._settle(turn)
         except Stall as stall:
             raise Stall(stall.type, f"turn {self.number}, {stall}") from None
         self.answers.check_turn(self.number)
@@ -232,7 +230,7 @@ class Execution(Operations):
             return True
         if index is None:
             return False
-        if self.version >= 3 and self._active_waits() and self._may_lack_answer(turn, time):
+        if self.version >= 3 and self._waits and self._active_waits() and self._may_lack_answer(turn, time):
             self._postponed = True
             return False
         received = self._inputs[index]
@@ -280,7 +278,7 @@ class Execution(Operations):
     def _review_waits(self) -> None:
         """Pauses the losers that no code follows or that another wait has replaced, and resumes those that are awaited again."""
         loop = self.loop
-        if not loop.has_raced or self.version < 3 or not self.runtime.endswith(_RUNNER):
+        if self.version < 3 or not self.runtime.endswith(_RUNNER):
             return
         losers = {} if self._returned else {future: loser for future in self._waits if (loser := loser_of(future, loop.tasks))}
         awaited = {topic(wait): wait for future, wait in self._waits.items() if future not in losers}
@@ -355,12 +353,20 @@ class Execution(Operations):
         if self._cancellation is not None and self.runtime.endswith(_RUNNER) and getattr(self._main, "_must_cancel", False):  # it was deferred, and no wait has followed
             self._cancelled, self._unread[None] = False, deque([self._cancellation])
 
-    def _settle(self) -> None:
-        """Runs until every task waits. After the function has ended, its unshielded tasks are cancelled."""
-        loop = self.loop
-        loop.settle()
+    def _settle(self, turn: Json) -> None:
+        """Runs until every task waits."""
+        self.loop.settle()
         self._may_defer = False
-        while self._returned and loop.tasks:
+        if self._returned:
+            self._cancel_leftovers()
+        if self.loop.has_raced:
+            self._review_waits()
+            self._mark_outdated(turn)
+
+    def _cancel_leftovers(self) -> None:
+        """Cancels the unshielded tasks of a function that has ended, and then its steps."""
+        loop = self.loop
+        while loop.tasks:
             while self._leftovers and self._leftovers[-1].done():
                 self._leftovers.pop()
             if self._leftovers:
@@ -373,10 +379,9 @@ class Execution(Operations):
             for task in self._leftovers:
                 task.cancel()
             loop.settle()
-        if self._returned:
-            loop.drop_timers()
-            for request in self._closures:  # no task is left to await it
-                self.cancel(request)
+        loop.drop_timers()
+        for request in self._closures:  # no task is left to await it
+            self.cancel(request)
 
     def _deliver(self, received: Json) -> None:
         kind = received.get("kind", "outcome")

@@ -66,7 +66,7 @@ class Request:
         self.receiver: Request | None = None  # the request for the child that this one answers
 
     def size(self) -> int:
-        return size_of(self.args) + size_of(self.tree)
+        return size_of(self.args) + size_of(self.tree) if self.args or self.tree else 0
 
     def json(self) -> str:
         text = f'{dumps(self.fields)[:-1]},"number":{self.number}'

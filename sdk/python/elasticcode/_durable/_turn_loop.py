@@ -290,15 +290,26 @@ class TurnLoop(_Loop):
 
     # Source lines
 
-    def line(self) -> str:
-        """Returns the innermost line of user code in the running task, as FILE:LINE, or ""."""
-        frame: FrameType | None = sys._getframe(1)
+    def line(self, skipped: int = 0) -> str:
+        """Returns the innermost line of user code in the running task, as FILE:LINE, or "". It skips some of Flow's own callers."""
+        frame: FrameType | None = sys._getframe(1 + skipped)
         while frame is not None and (code := frame.f_code) is not _SETTLE:
             path = code.co_filename
             if (_user_files.get(path) != "" or path == self._file) and (name := self.user_file(frame)) and not _is_own(frame):
                 return f"{name}:{frame.f_lineno}"
             frame = frame.f_back
         return ""
+
+    def waiting_line(self) -> str:
+        """Like line(), for the suspended main task, or the oldest task that has outlived it."""
+        line = ""
+        awaited: Any = next(iter(self.tasks)).get_coro() if self.tasks else None
+        while (frame := getattr(awaited, "cr_frame", None)) is not None:
+            path = frame.f_code.co_filename
+            if (_user_files.get(path) != "" or path == self._file) and (name := self.user_file(frame)):
+                line = f"{name}:{frame.f_lineno}"
+            awaited = awaited.cr_await
+        return line
 
     def user_file(self, frame: FrameType) -> str:
         """Returns the base name of a frame's file, or "" if it belongs to a library."""
@@ -374,8 +385,7 @@ class TurnLoop(_Loop):
             if (error := context.get("exception")) is not None:
                 traceback.print_exception(type(error), error, error.__traceback__)
 
-    def get_debug(self) -> bool:
-        return False
+    get_debug = bool  # returns False; each new future calls it, and a method would be slower
 
     def get_task_factory(self) -> None:
         return None

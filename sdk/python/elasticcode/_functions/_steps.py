@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import inspect
-from functools import partial, wraps
+from functools import lru_cache, partial, wraps
+from types import FunctionType
 from typing import TYPE_CHECKING, Any, Callable, TypeVar, cast, overload
 
 from .. import _costs, _limits, _sending, _tagging
 from .._durable import _scope
 from .._transport import _policy
 from .._values import _edition
+from .._values._introspection import has_annotations
 from ..call import execution_with_steps
 from ..errors import Refused, RemoteError
 from ..result import Child
@@ -93,12 +95,7 @@ async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ...,
         raise TypeError(f"step() needs a function, not {function!r}; write `await step(name, lambda: …)`")
     if not isinstance(name, str) or not name.isprintable() or not 0 < len(name.encode()) <= _MAX_NAME:
         raise Refused(f"a step's name must be a printable string of 1 to {_MAX_NAME} bytes, not {name!r}")
-    if unknown := policy.keys() - {"retries", "retry_delay", "time_limit", "timelimit", "no_retry", "after_retries", "deadline", "shared_limit", "cost"}:
-        raise TypeError(f"step() got an unexpected keyword argument {min(unknown)!r}; pass arguments to the function with a lambda")
-    options = _limit_fields(policy.pop("shared_limit", None))
-    if isinstance(policy.get("cost"), _costs.Estimate):
-        options["estimate"] = int(policy.pop("cost"))
-    fields = _policy.to_api(policy_of(**policy))
+    fields, options = _request_fields(policy) if policy else ({}, {})
     running = _scope.current.get()
     if running is None or not running.durable:
         value = function()
@@ -111,7 +108,8 @@ async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ...,
         if _edition.warns():
             execution.declare_result(request, partial(_warn_if_changed, name, request.fields["line"]))
         return await Child(execution, request)
-    typed = _result_type(name, function, returns, execution.program.function.__module__)
+    is_undeclared = returns is ... and type(function) is FunctionType and not has_annotations(function) and not hasattr(function, "__wrapped__")
+    typed = _json_type() if is_undeclared else _result_type(name, function, returns, execution.program.function.__module__)
     request = execution.step(name, function, fields)
     request.fields.update(options)
     execution.declare_result(request, typed.write)
@@ -120,6 +118,16 @@ async def step(name: str, function: Callable[[], Any], /, *, returns: Any = ...,
         return typed.read(value)
     except ValueError as error:
         raise Refused(f"step {name}: {error}") from None
+
+
+def _request_fields(policy: dict[str, Any]) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Returns the policy of a step's request, and its other fields."""
+    if unknown := policy.keys() - {"retries", "retry_delay", "time_limit", "timelimit", "no_retry", "after_retries", "deadline", "shared_limit", "cost"}:
+        raise TypeError(f"step() got an unexpected keyword argument {min(unknown)!r}; pass arguments to the function with a lambda")
+    options = _limit_fields(policy.pop("shared_limit", None))
+    if isinstance(policy.get("cost"), _costs.Estimate):
+        options["estimate"] = int(policy.pop("cost"))
+    return _policy.to_api(policy_of(**policy)), options
 
 
 def _limit_fields(limit: _limits.Limit | str | Literal[False] | None) -> dict[str, Any]:
@@ -137,6 +145,11 @@ def _result_type(name: str, function: Callable[[], Any], returns: Any, module: s
     if isinstance(declared, Unsupported):
         raise Refused(f"step {name}: result: {declared.problem}; {declared.remedy}" + ", or pass returns=" * (returns is ...))
     return Typed(declared, "result", _DECLARE if declared is JSON else "")
+
+
+@lru_cache(maxsize=None)
+def _json_type() -> Typed:
+    return _result_type("", lambda: None, ..., "")
 
 
 def _warn_if_changed(name: str, line: str, value: Any) -> Any:

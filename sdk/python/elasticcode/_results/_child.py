@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Generator
-from typing import TYPE_CHECKING, Any, Callable, Generic, NoReturn, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Generic, NoReturn, TypeVar
 
 from .._durable import _scope
 from ..errors import FlowError, Refused, remote_error
@@ -36,7 +36,7 @@ class ChildHandle(CallHandle, Generic[R]):
             raise Refused(METHODS_CANNOT_WAIT)
         if _scope.current.get() is not self._transaction:
             raise Refused("this Result cannot be used here, because it belongs to another durable call; do not keep a Result in a global variable")
-        return cast("Execution", self._transaction)
+        return self._transaction  # type: ignore[return-value]
 
     def _refuse(self, what: str, instead: str) -> NoReturn:
         self._execution()
@@ -51,8 +51,8 @@ class ChildHandle(CallHandle, Generic[R]):
         if error is not None:
             raise error
         assert self._request.outcome is not None
-        value = self._request.outcome.get("value")
-        return cast(R, value if self._declared is None else self._declared.convert(value))
+        value: Any = self._request.outcome.get("value")
+        return value if self._declared is None else self._declared.convert(value)
 
     def exception(self, timeout: float | str | timedelta | None = None) -> FlowError | None:
         execution, outcome = self._execution(), self._request.outcome

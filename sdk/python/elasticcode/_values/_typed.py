@@ -17,6 +17,8 @@ from ._introspection import has_annotations, signature_of
 from ._registry import REGISTERED
 from ._types import JSON, Anything, Misfit, Reading, Type, portable
 
+_IN_DURABLE, _LOADING = Reading(durable=True), Reading(loads=True)
+
 
 class Typed:
     """The type of the values in one place. Its methods raise ValueError with a message that names the place."""
@@ -37,7 +39,7 @@ class Typed:
 
     def read(self, value: Any, durable: bool = True) -> Any:
         try:
-            return self.declared.read(value, Reading(loads=not durable, durable=durable))
+            return self.declared.read(value, _IN_DURABLE if durable else _LOADING)
         except Misfit as misfit:
             raise self._error(misfit) from None
         except RecursionError:

@@ -257,7 +257,7 @@ class Anything(Type):
         return True
 
     def verify(self, value: Any, sparse: bool) -> None:
-        if self is not ANY and not has_only_json_types([value], (list,)):
+        if self is not ANY and type(value) not in SCALARS and not has_only_json_types([value], (list,)):
             super().verify(value, sparse)
 
     def owns(self, value: Any) -> bool:
