@@ -50,6 +50,14 @@ class Continuation:
 class Operations(Transaction):
     """Collects the requests and waits of a durable function. Its subclass Execution sends and resolves them in turns."""
 
+    # In an object with more than 30 attributes, CPython looks up attributes and methods slowly, unless they are slots.
+    __slots__ = (
+        "actor", "actor_id", "_subject", "requests", "reminders", "writes", "deleted", "constructing", "ended", "program", "seed", "version", "salt",
+        "loop", "commits_answers", "answers", "replies", "branches", "tags", "replaying", "_continuation", "_unsent", "_open", "_watched",
+        "_ordinals", "_unseen", "_waits", "_new_waits", "_timeouts", "_unread", "_counters", "_closures", "_items", "_item_bytes", "_may_defer",
+        "_initial",
+    )  # fmt: skip
+
     durable = True
     _initial: Context  # a copy of the context in which the function started
 

@@ -64,6 +64,12 @@ class _Taken(NamedTuple):
 class Execution(Operations):
     """The coroutine of one round of a durable call. After a Stall, only discard() may be called."""
 
+    # See Operations for why these are slots.
+    __slots__ = (
+        "runtime", "number", "should_continue", "recorded_id", "routed", "_main", "_returned", "_value", "_error", "_activation", "_leftovers",
+        "_cancelled", "_cancellation", "_sent", "_last_request", "_inputs", "_postponed", "_losers", "_replaced", "_paused", "_taken", "decided",
+    )  # fmt: skip
+
     audited = False
 
     def __init__(self, program: Program, seed: str, version: int, runtime: str = _RUNNER, salt: str = "") -> None:
