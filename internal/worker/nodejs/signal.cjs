@@ -7,12 +7,16 @@ class DurableSignal {
   isRead = false; // the function has obtained the signal
   #controller = new AbortController();
   #step;
+  #context = new AsyncResource('FlowSignal');
 
   /** It must be created in the function's asynchronous context. @param {() => import('./call.cjs').AnyCall | undefined} step returns the step that is using the signal */
   constructor(step) {
     this.#step = step;
-    // The listeners are part of the function. In another context, each replay would send their calls again.
-    this.abort = AsyncResource.bind((/** @type {Error} */ error) => this.#controller.abort(error));
+  }
+
+  /** The listeners are part of the function. In another context, each replay would send their calls again. @param {Error} error */
+  abort(error) {
+    this.#context.runInAsyncScope(() => this.#controller.abort(error));
   }
 
   get signal() {
