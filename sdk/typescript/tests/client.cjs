@@ -593,3 +593,8 @@ test('a key that may be stored is not replaced', async (t) => {
   await sdk.connect(node.address).socket('m.f').enqueue(1);
   assert.deepEqual([node.requests.length, new Set(node.requests.map(({ items }) => items[0].run.id)).size], [3, 1]);
 });
+
+test('a whole number becomes a bigint only beyond 2**53', () => {
+  const { decode } = require('../elasticcode/lib/values.cjs');
+  for (const number of [1799516989303620, 9007199254740991, 9007199254740992n, -9007199254740992n, 10000000000000000n]) assert.deepEqual(decode(`[${number}]`), [number]);
+});

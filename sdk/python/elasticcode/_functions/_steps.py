@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from functools import lru_cache, partial, wraps
+from functools import cache, partial, wraps
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Callable, TypeVar, cast, overload
 
@@ -147,7 +147,7 @@ def _result_type(name: str, function: Callable[[], Any], returns: Any, module: s
     return Typed(declared, "result", _DECLARE if declared is JSON else "")
 
 
-@lru_cache(maxsize=None)
+@cache
 def _json_type() -> Typed:
     return _result_type("", lambda: None, ..., "")
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Generator
-from typing import TYPE_CHECKING, Any, Callable, Generic, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Generic, NoReturn, TypeVar, cast
 
 from .._durable import _scope
 from ..errors import FlowError, Refused, remote_error
@@ -51,8 +51,8 @@ class ChildHandle(CallHandle, Generic[R]):
         if error is not None:
             raise error
         assert self._request.outcome is not None
-        value: Any = self._request.outcome.get("value")
-        return value if self._declared is None else self._declared.convert(value)
+        value = self._request.outcome.get("value")
+        return cast(R, value if self._declared is None else self._declared.convert(value))
 
     def exception(self, timeout: float | str | timedelta | None = None) -> FlowError | None:
         execution, outcome = self._execution(), self._request.outcome
