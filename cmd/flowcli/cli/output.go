@@ -52,12 +52,7 @@ func (c *CLI) WriteList(rows []document.Object, whole document.Object) error {
 	if c.DocumentFormat != FormatJSONLines {
 		return c.WriteDocument(whole)
 	}
-	for _, row := range rows {
-		if err := c.WriteDocument(row); err != nil {
-			return err
-		}
-	}
-	return nil
+	return document.WriteLines(c.Out, rows)
 }
 
 // WriteRows is WriteList for a document whose first member is its rows.

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strconv"
 )
 
 // Object is a JSON object whose members keep their order.
@@ -31,7 +32,7 @@ func (o Object) write(b *bytes.Buffer) error {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		if err := encode(b, m.Name); err != nil {
+		if err := writeString(b, m.Name); err != nil {
 			return err
 		}
 		b.WriteByte(':')
@@ -63,15 +64,39 @@ func writeList(b *bytes.Buffer, list []Object) error {
 
 // encode writes JSON without the escapes that are meant for HTML.
 func encode(b *bytes.Buffer, v any) error {
-	if raw, ok := v.(json.RawMessage); ok {
-		return json.Compact(b, raw)
-	}
-	switch v := v.(type) { // by hand, since the encoder would read again what each level gives
+	switch v := v.(type) { // an encoder for each value would take most of the time of a long list
+	case json.RawMessage:
+		return json.Compact(b, v)
 	case Object:
 		return v.write(b)
 	case []Object:
 		return writeList(b, v)
+	case string:
+		return writeString(b, v)
+	case nil:
+		b.WriteString("null")
+	case int32:
+		b.Write(strconv.AppendInt(b.AvailableBuffer(), int64(v), 10))
+	case uint32:
+		b.Write(strconv.AppendInt(b.AvailableBuffer(), int64(v), 10))
+	default:
+		return encodeAny(b, v)
 	}
+	return nil
+}
+
+func writeString(b *bytes.Buffer, text string) error {
+	for _, c := range []byte(text) {
+		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return encodeAny(b, text)
+		}
+	}
+	b.WriteByte('"')
+	b.WriteString(text)
+	return b.WriteByte('"')
+}
+
+func encodeAny(b *bytes.Buffer, v any) error {
 	e := json.NewEncoder(b)
 	e.SetEscapeHTML(false)
 	if err := e.Encode(v); err != nil {
@@ -92,14 +117,23 @@ func WriteJSON(w io.Writer, v any) error {
 }
 
 // WriteLine writes a document in one line.
-func WriteLine(w io.Writer, v any) error {
-	var line bytes.Buffer
-	if err := encode(&line, v); err != nil {
-		return err
+func WriteLine(w io.Writer, v any) error { return WriteLines(w, []any{v}) }
+
+// WriteLines writes a line for each document. It writes only whole lines, and several at a time.
+func WriteLines[T any](w io.Writer, documents []T) error {
+	const chunk = 32 << 10
+	var lines bytes.Buffer
+	for i, v := range documents {
+		if err := encode(&lines, v); err != nil {
+			return err
+		}
+		if lines.WriteByte('\n'); lines.Len() >= chunk || i == len(documents)-1 {
+			if _, err := lines.WriteTo(w); err != nil {
+				return err
+			}
+		}
 	}
-	line.WriteByte('\n')
-	_, err := w.Write(line.Bytes())
-	return err
+	return nil
 }
 
 func indented(v any) ([]byte, error) {

@@ -58,6 +58,24 @@ func TestJSONKeepsOrderAndNumbers(t *testing.T) {
 	}
 }
 
+func TestLinesMatchTheStandardEncoder(t *testing.T) {
+	values := []any{nil, int32(-1 << 31), uint32(1<<32 - 1), "", "<a&b>", "ö", "\u2028", strings.Repeat("long ", 10_000)}
+	for c := range 256 {
+		values = append(values, string([]byte{'a', byte(c)}))
+	}
+	var got, want strings.Builder
+	e := json.NewEncoder(&want)
+	e.SetEscapeHTML(false)
+	for _, v := range values {
+		if err := e.Encode(v); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := WriteLines(&got, values); err != nil || got.String() != want.String() {
+		t.Errorf("got %q, %v", got.String(), err)
+	}
+}
+
 func TestYAMLKeepsOrderAndNumbers(t *testing.T) {
 	var b strings.Builder
 	if err := WriteYAML(&b, sample); err != nil {

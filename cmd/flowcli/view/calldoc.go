@@ -11,7 +11,8 @@ import (
 // CallDocument is a call for programs. Its result stands in it as the JSON
 // that the function gave, digit by digit.
 func CallDocument(c *messages.CallInfo) document.Object {
-	d := document.Object{
+	const usualMembers = 32
+	d := append(make(document.Object, 0, usualMembers), document.Object{
 		{Name: "id", Value: c.Id},
 		{Name: "name", Value: c.Name},
 		{Name: "socket", Value: c.Socket},
@@ -35,7 +36,7 @@ func CallDocument(c *messages.CallInfo) document.Object {
 		{Name: "tries", Value: c.Tries},
 		{Name: "crashes", Value: c.Crashes},
 		{Name: "lost", Value: c.Lost},
-	}
+	}...)
 	if c.Kind != messages.FunctionKind_FUNCTION_PLAIN {
 		d = append(d, document.Member{Name: "kind", Value: c.Kind.Word()})
 	}
