@@ -113,7 +113,7 @@ func (c *Client) send(ctx context.Context, request api.Request, t target, option
 	}
 	o.addTo(request.Fields)
 	c.addContext(ctx, request.Fields, &o)
-	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) && o.key != "" {
+	if err = c.request(ctx, request, &info); errors.Is(err, ErrUnreachable) && request.Fields["id"] != nil {
 		err = fmt.Errorf("%w (the call's key is %s)", err, request.Fields["id"])
 	}
 	return info, err

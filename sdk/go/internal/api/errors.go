@@ -88,6 +88,12 @@ func storedNothing(err error) bool {
 	return errors.Is(err, ErrFull) || isLostShard(err) || errors.As(err, &op) && op.Op == "dial"
 }
 
+// wasRefused is like storedNothing, but includes the errors that a retry would repeat.
+func wasRefused(err error) bool {
+	var e *requestError
+	return storedNothing(err) || errors.As(err, &e) && e.kind != ErrUnreachable && e.kind != errInternal
+}
+
 // allowRetry makes the error of a full actor temporary.
 func allowRetry(err error) {
 	var e *requestError

@@ -3,8 +3,8 @@ package api
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -22,15 +22,15 @@ const (
 	groupPause    = 10 * time.Second     // without groups, after one has failed
 )
 
-// groups combines a socket's concurrent requests of Tasks/Submit into one of Tasks/Send, because a request
-// costs more than storing a call. A group makes only one attempt. A member that it has not stored sends its
-// own request with the same key, and so gets the usual retries and errors.
+// groups combines a socket's concurrent requests of Tasks/Submit, because a request costs more than storing
+// a call. A group is one batch if possible, and otherwise makes one attempt with Tasks/Send. A member that it
+// has not stored sends its own request with the same key, and so gets the usual retries and errors.
 //
 // Tasks/Run is not combined. Fetching its result later would need another permission, and a call that
 // retention has not dropped yet.
 type groups struct {
 	mu          sync.Mutex
-	inFlight    map[string]int    // requests by socket
+	inFlight    map[string]int    // requests by socket; a group counts as maxAlone, so that no call goes alone beside it
 	open        map[string]*group // that calls can still join, by socket
 	pausedUntil time.Time
 }
@@ -41,11 +41,13 @@ type group struct {
 }
 
 type member struct {
-	ctx    context.Context
-	fields json.RawMessage
-	done   chan struct{} // is closed when the following fields are final
+	Request
+	ctx  context.Context
+	left chan struct{} // is closed when the caller has stopped waiting
+	done chan struct{} // is closed when the following fields are final
 
 	id        string // is set if the call is stored
+	err       error  // is set if the call must not be sent again
 	uncertain bool   // the call may be stored although id is empty
 }
 
@@ -62,24 +64,26 @@ func (t *Transport) postGrouped(ctx context.Context, r Request, response CallRes
 	if g.inFlight[r.Socket] < maxAlone || time.Now().Before(g.pausedUntil) {
 		g.inFlight[r.Socket]++
 		g.mu.Unlock()
-		defer t.release(r.Socket)
+		defer t.release(r.Socket, 1)
 		return t.postAlone(ctx, r, response)
 	}
 	g.mu.Unlock()
-	fields, err := json.Marshal(r.Fields)
-	if err != nil {
-		return Errorf(ErrInvalid, "%v", err)
-	}
-	m := &member{ctx: ctx, fields: fields, done: make(chan struct{})}
+	m := &member{Request: r, ctx: ctx, left: make(chan struct{}), done: make(chan struct{})}
 	t.join(r.Socket, m)
 	select {
 	case <-ctx.Done():
+		close(m.left)
 		return ctx.Err()
 	case <-m.done:
+		close(m.left)
 	}
 	if m.id != "" {
 		response.Set(m.id, "", "")
 		return nil
+	}
+	if m.err != nil {
+		delete(r.Fields, "id") // no node has seen this key
+		return cmp.Or(ctx.Err(), m.err)
 	}
 	r.HasNewKey = r.HasNewKey && !m.uncertain
 	return t.postAlone(ctx, r, response)
@@ -107,12 +111,12 @@ func (g *groups) start(socket string) {
 	delete(g.open, socket)
 }
 
-// release records that a request has returned.
-func (t *Transport) release(socket string) {
+// release records that n requests have returned.
+func (t *Transport) release(socket string, n int) {
 	g := &t.groups
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.inFlight[socket]--; g.inFlight[socket] == 0 {
+	if g.inFlight[socket] -= n; g.inFlight[socket] == 0 {
 		delete(g.inFlight, socket)
 	}
 	if g.inFlight[socket] < maxAlone {
@@ -120,34 +124,68 @@ func (t *Transport) release(socket string) {
 	}
 }
 
-// runGroup outlives the contexts of its members, but its request has a short timeout.
+// runGroup outlives the contexts of its members, but only by an attempt with a short timeout.
 func (t *Transport) runGroup(socket string, open *group) {
 	g := &t.groups
 	g.mu.Lock()
 	if g.open[socket] == open {
 		delete(g.open, socket)
 	}
-	g.inFlight[socket]++
+	g.inFlight[socket] += maxAlone
 	g.mu.Unlock()
 	members := slices.DeleteFunc(open.members, func(m *member) bool { return m.ctx.Err() != nil })
-	if len(members) > 1 && !t.store(members) {
-		g.mu.Lock()
-		g.pausedUntil = time.Now().Add(groupPause)
-		g.mu.Unlock()
+	if len(members) > 1 {
+		t.store(members)
 	}
-	t.release(socket)
 	for _, m := range members {
 		close(m.done)
 	}
+	for _, m := range members { // callers that send another call immediately can then join one group
+		<-m.left
+	}
+	t.release(socket, maxAlone)
 }
 
-// store sends the members' calls, and reports whether it knows all outcomes.
-func (t *Transport) store(members []*member) (ok bool) {
+func (g *groups) pause() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.pausedUntil = time.Now().Add(groupPause)
+}
+
+// store sends the members' calls.
+func (t *Transport) store(members []*member) {
+	if batch, ok := batchOf(members); ok {
+		var response batchResponse
+		if err := t.postOnce(batch, &response); err == nil {
+			response.assignIDs(members)
+			return
+		} else if !wasRefused(err) {
+			t.groups.pause()
+			t.resendBatch(batch, members)
+			return
+		}
+	}
+	if !t.storeItems(members) {
+		t.groups.pause()
+	}
+}
+
+// postOnce makes one attempt for a group.
+func (t *Transport) postOnce(r Request, response any) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*storeTimeout)
+	defer cancel()
+	r.Fields = maps.Clone(r.Fields)
+	r.Fields["timeout"] = storeTimeout.Milliseconds()
+	return t.endpoints[t.preferred.Load()].post(ctx, r, responseTimeout, response)
+}
+
+// storeItems sends each member's call with its own key, and reports whether it knows all outcomes.
+func (t *Transport) storeItems(members []*member) (ok bool) {
 	items := make([]any, len(members))
 	for i, m := range members {
 		items[i] = struct {
-			Run json.RawMessage `json:"run"`
-		}{m.fields}
+			Run map[string]any `json:"run"`
+		}{m.Fields}
 	}
 	var response struct {
 		Results []struct {
@@ -155,10 +193,7 @@ func (t *Transport) store(members []*member) (ok bool) {
 			Error *ErrorInfo
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 2*storeTimeout)
-	defer cancel()
-	r := Request{Method: "Tasks/Send", Fields: map[string]any{"items": items, "timeout": storeTimeout.Milliseconds()}}
-	err := t.endpoints[t.preferred.Load()].post(ctx, r, responseTimeout, &response)
+	err := t.postOnce(Request{Method: "Tasks/Send", Fields: map[string]any{"items": items}}, &response)
 	if err != nil || len(response.Results) != len(members) {
 		for _, m := range members {
 			m.uncertain = !storedNothing(err) && !isUnauthenticated(err)

@@ -23,15 +23,19 @@ type slowNode struct {
 	// failure returns the JSON of an item's result, or "" to store the item. It can be nil.
 	failure   func(key string) string
 	losesSend bool // the response to Tasks/Send
+	// batches has the HTTP status of each request of Tasks/SubmitBatch, or 0 to lose the response. The last one repeats.
+	batches   []int
 	lostShard bool // each key of a member belongs to it
 
 	mu       sync.Mutex
-	requests map[string]int // by method
+	requests map[string]int      // by method
+	stored   map[string][]string // the data of each batch, by its key
 }
 
 func (n *slowNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body struct {
 		ID    string
+		Data  []string
 		Items []struct{ Run struct{ ID string } }
 	}
 	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
@@ -40,11 +44,17 @@ func (n *slowNode) RoundTrip(r *http.Request) (*http.Response, error) {
 	method := strings.TrimPrefix(r.URL.Path, "/flow.v1.Tasks/")
 	n.mu.Lock()
 	n.requests[method]++
+	status := http.StatusOK
+	if method == "SubmitBatch" {
+		if status = n.batches[min(n.requests[method], len(n.batches))-1]; status != http.StatusBadRequest {
+			n.stored[body.ID] = body.Data
+		}
+	}
 	n.mu.Unlock()
 	time.Sleep(10 * time.Millisecond)
-	status, text := http.StatusOK, fmt.Sprintf(`{"id":%q}`, body.ID)
+	text := fmt.Sprintf(`{"id":%q,"first":"%s/0000"}`, body.ID, body.ID)
 	switch {
-	case method == "Send" && n.losesSend:
+	case method == "Send" && n.losesSend, status == 0:
 		return nil, io.ErrUnexpectedEOF
 	case method == "Send":
 		var results []string
@@ -69,7 +79,7 @@ type submitted struct{ ID string }
 func (s *submitted) Set(id, _, _ string) { s.ID = id }
 
 func (n *slowNode) transport() *Transport {
-	n.requests = map[string]int{}
+	n.requests, n.stored = map[string]int{}, map[string][]string{}
 	token := new(atomic.Pointer[string])
 	token.Store(new(string))
 	return &Transport{Config: Config{RetryTimeout: time.Nanosecond}, endpoints: []endpoint{{url: "http://node", token: token, http: n}}}
@@ -120,6 +130,7 @@ func TestConcurrentCallsShareRequests(t *testing.T) {
 			if kept, err := submitBeside(t.Context(), transport, c.members); kept != c.members || err != nil || !maps.Equal(c.node.requests, c.want) {
 				t.Errorf("%s: stored %d calls with the requests %v, want %v: %v", name, kept, c.node.requests, c.want, err)
 			}
+			synctest.Wait()
 			if g := &transport.groups; len(g.inFlight)+len(g.open) > 0 {
 				t.Errorf("%s: the transport still has %v and %v", name, g.inFlight, g.open)
 			}
