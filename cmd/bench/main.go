@@ -66,7 +66,7 @@ func parse(args []string) (harness.Options, error) {
 	f.StringVar(&backlogs, "backlogs", "10,1000,100000", "backlog sizes in `calls` to measure latency with, e.g. 10,100000,10000000")
 	f.StringVar(&parts, "partitions", "1,2,4,16", "numbers of partitions to measure with")
 	f.StringVar(&ids, "ids", "5000000,50000000", "numbers of IDs for 'remembered IDs'; 'keyed calls' uses the first")
-	f.IntVar(&o.Rounds, "rounds", harness.BuildRounds, "number of rounds of each load in 'orders', 'keyed calls', 'nine servers', 'one busy shard', 'answer latency' and 'Restate'; the median is reported")
+	f.IntVar(&o.Rounds, "rounds", harness.BuildRounds, "number of rounds of each load in 'orders', 'keyed calls', 'nine servers', 'one busy shard', 'answer latency', 'features' and 'Restate'; the median is reported")
 	f.DurationVar(&o.SyncDelay, "sync-delay", 0, "time to add to each disk sync of a node, as on a cloud disk; needs strace")
 	f.StringVar(&o.JSON, "json", "", "`file` to write the results to as JSON")
 	f.StringVar(&o.Profile, "cpuprofile", "", "`file` for a CPU profile of the load generator itself")

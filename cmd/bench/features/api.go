@@ -1,6 +1,7 @@
 package features
 
 import (
+	"bytes"
 	"context"
 	"strings"
 	"time"
@@ -60,8 +61,22 @@ func (a api) byTag(rows int32, do func(ids []string) (int, error)) (sum int, _ e
 	}
 }
 
-func countByTag(a api) (int, error) {
+func listIDs(a api) (int, error) {
 	return a.byTag(1000, func(ids []string) (int, error) { return len(ids), nil })
+}
+
+func listArguments(a api) (n int, _ error) {
+	for request := (&messages.ListCallsRequest{Tags: []string{a.tag()}, Rows: 100, NoTotal: true, Results: true, Arguments: true}); ; {
+		page, err := ask(a, "Tasks/ListCalls", rpc.TasksClient.ListCalls, request)
+		for _, call := range page.GetCalls() {
+			for _, value := range call.GetArguments().Places() {
+				n += bytes.Count(*value, []byte(a.customer+"-"))
+			}
+		}
+		if request.PageToken = page.GetNextPageToken(); err != nil || request.PageToken == "" {
+			return n, err
+		}
+	}
 }
 
 func cancelByTag(a api) (int, error) {

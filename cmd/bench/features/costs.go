@@ -1,6 +1,7 @@
 package features
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"errors"
@@ -26,6 +27,8 @@ const (
 
 // A cost is the CPU time of each party, and the elapsed time.
 type cost struct{ client, node, workers, elapsed time.Duration }
+
+func (c cost) total() time.Duration { return c.client + c.node + c.workers }
 
 func (c cost) minus(d cost) cost {
 	return cost{c.client - d.client, c.node - d.node, c.workers - d.workers, c.elapsed - d.elapsed}
@@ -107,21 +110,26 @@ func Costs(ctx context.Context, o harness.Options, dir string, r *report.Report)
 	return failures
 }
 
-// cell measures both sizes after a warm-up, and reports each party's share.
-func (b *bench) cell(ctx context.Context, f feature, via int, name string, r *report.Report) (string, error) {
+// cell measures both sizes after a warm-up, and reports each party's share. It takes the median round,
+// because one garbage collection or compaction of the node can cost more than a whole job.
+func (b *bench) cell(ctx context.Context, f feature, via int, name string, r *report.Report) (_ string, err error) {
+	if _, err := b.measure(ctx, f, via, f.small, name); err != nil {
+		return "", err
+	}
 	var totals []any
-	for i, n := range []int{f.small, f.small, growth * f.small} {
-		c, err := b.measure(ctx, f, via, n, fmt.Sprint(name, " ", n))
-		if err != nil {
-			return "", err
+	for _, n := range []int{f.small, growth * f.small} {
+		rounds := make([]cost, b.options.Rounds)
+		for i := range rounds {
+			if rounds[i], err = b.measure(ctx, f, via, n, fmt.Sprint(name, " ", n)); err != nil {
+				return "", err
+			}
 		}
-		if i == 0 {
-			continue
-		}
+		slices.SortFunc(rounds, func(c, d cost) int { return cmp.Compare(c.total(), d.total()) })
+		c := rounds[len(rounds)/2]
 		each := func(d time.Duration) float64 { return float64(d.Microseconds()) / float64(n) }
 		r.Add(1, report.Figure{What: name, InFlight: n, Done: int64(n), PerSec: float64(n) / c.elapsed.Seconds(), Max: 1000 * c.elapsed.Seconds(),
 			CPU: each(c.node), Workers: each(c.workers), Own: each(c.client)})
-		totals = append(totals, (c.client + c.node + c.workers).Milliseconds())
+		totals = append(totals, c.total().Milliseconds())
 	}
 	return fmt.Sprintf("%d / %d", totals...), nil
 }

@@ -116,8 +116,12 @@ func cliLogs(t *trial) (int, error) {
 	return strings.Count(out, logged) / linesPerLog, err
 }
 
-func cliListCalls(t *trial) (int, error) {
-	return countLines(t.flowcli("", "ls", "calls", "--tag", t.tag(), "-o", "jsonl"))
+func cliListIDs(t *trial) (int, error) {
+	return countLines(t.flowcli("", "ls", "calls", "--tag", t.tag(), "-o", "name"))
+}
+
+func cliListArguments(t *trial) (int, error) {
+	return t.ids(t.flowcli("", "ls", "calls", "--tag", t.tag(), "-o", "jsonl"))
 }
 
 func cliCancel(t *trial) (int, error) {
