@@ -334,6 +334,22 @@ test('a cancellation that has no effect emits a warning', async (t) => {
   assert.match(mock.calls[0].arguments[0], /^call order was already asked to cancel/);
 });
 
+test('concurrent cancellations with the same options share requests', async (t) => {
+  const node = await fakeNode(t, ({ id, ids }) => (ids ? { calls: ids.map((id) => (id === '7' ? { id, error: { kind: 'UNAVAILABLE' } } : { id, state: `shared ${id}` })) } : { id, state: `alone ${id}` }));
+  const network = sdk.connect(node.address);
+  const ids = Array.from({ length: 300 }, (_, i) => `${i}`);
+  const states = await Promise.all(ids.map((id) => network.call(id).cancel(id === '3' ? { force: true } : { reason: 'late' })));
+  assert.deepEqual(states, ids.map((id) => `${id === '3' || id === '7' ? 'alone' : 'shared'} ${id}`));
+  assert.deepEqual(node.requests.map(({ id, ids, reason, force }) => `${id ?? ids.length} ${reason ?? force}`).sort(), ['256 late', '3 true', '43 late', '7 late']);
+});
+
+test('a refused cancellation does not fail the concurrent ones', async (t) => {
+  const node = await fakeNode(t, ({ id }) => (id === 'own' ? { id, state: 'cancelled' } : [403, '{}']));
+  const network = sdk.connect(node.address);
+  const [own, other] = await Promise.allSettled([network.call('own').cancel(), network.call('other').cancel()]);
+  assert.deepEqual([own.value, other.status], ['cancelled', 'rejected']);
+});
+
 test('each call of a shared request has the run tags and the trace of its own context', async (t) => {
   const node = await fakeNode(t, accept);
   let span;
