@@ -2,9 +2,11 @@ package code
 
 import (
 	"context"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -83,7 +85,12 @@ func shapes() map[string]shape {
 					t.Fatal(err)
 				}
 			}, want: "400"},
+	}
+}
 
+// functionShapes returns the ways to define a function that docs/reference/functions.md describes.
+func functionShapes() map[string]shape {
+	return map[string]shape{
 		"functions with type hints":                            {files: map[string]string{"pkg/m.py": "from typing import List\ndef f(x: int = 42) -> List[int]: return x\n"}},
 		"`async` functions":                                    {files: map[string]string{"pkg/m.py": "async def f(): return 42\n"}, call: "__import__('asyncio').run(m.f())"},
 		"functions under `if` or `try`":                        {files: map[string]string{"pkg/m.py": "try:\n    from nowhere import f\nexcept ImportError:\n    def f(): return 42\n"}},
@@ -91,8 +98,8 @@ func shapes() map[string]shape {
 	}
 }
 
-// The cases are exactly the layouts in docs/reference/repositories.md. Dependencies and build tools
-// come from wheels that the test creates with testdata/packer.py.
+// The cases are exactly the layouts in docs/reference/repositories.md, and functionShapes. Dependencies
+// and build tools come from wheels that the test creates with testdata/packer.py.
 func TestEveryShapeOfARepositoryRuns(t *testing.T) {
 	wheels := t.TempDir()
 	makeWheel(t, wheels)
@@ -105,7 +112,8 @@ func TestEveryShapeOfARepositoryRuns(t *testing.T) {
 	t.Setenv("PIP_FIND_LINKS", wheels)
 	t.Setenv("UV_FIND_LINKS", wheels)
 	s, all := newSource(t), shapes()
-	for _, name := range documented(t) {
+	maps.Copy(all, functionShapes())
+	for _, name := range append(documented(t), slices.Sorted(maps.Keys(functionShapes()))...) {
 		c, ok := all[name]
 		if !ok {
 			t.Errorf("docs/reference/repositories.md has %q, which nobody has tried", name)
@@ -151,7 +159,7 @@ func either(text, otherwise string) string {
 	return otherwise
 }
 
-// documented returns the first column of the page's tables of repositories and modules.
+// documented returns the first column of the page's tables of repositories.
 func documented(t *testing.T) (names []string) {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/reference/repositories.md")
