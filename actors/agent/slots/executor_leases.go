@@ -159,7 +159,10 @@ func (e *executor) finishOne(c actor.Context, d *contract.Done, awaited time.Dur
 	}
 	ran := took(d, awaited)
 	e.measured.measure(ran)
-	e.cpu.bursts.add(ran)
+	// A worker's first call is often many times slower, and would make all slots of the node take turns for seconds.
+	if e.worker.life.Calls.Load() > 0 || e.job.Limits.Calls == 1 {
+		e.cpu.bursts.add(ran)
+	}
 	e.home.noteReaderWait(d)
 	switch {
 	case l.aborted:
