@@ -2,6 +2,7 @@ package calls
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/elasticcode/flow/internal/state/partition/apply"
@@ -86,12 +87,25 @@ func Admit(ctx *apply.Context, e *messages.Enqueue) (*socket.Socket, messages.Ca
 	}
 	k, refusal := openSocket(ctx, id, e.Socket, e.Route, e.Arguments)
 	if refusal == nil {
+		refusal = checkLiveRead(ctx, k, e.Tags)
+	}
+	if refusal == nil {
 		refusal = values.CheckPresent(ctx, apply.OpRun, k.String, e.Arguments.References())
 	}
 	if refusal != nil {
 		return nil, id, nil, refusal
 	}
 	return k, id, nil, nil
+}
+
+// checkLiveRead rejects a live read of a method that can write. A deployment may have changed the method since the
+// API has checked it.
+func checkLiveRead(ctx *apply.Context, k *socket.Socket, tags []string) *messages.Error {
+	kind := k.Config.Kind
+	if kind.Method() && kind != messages.FunctionKind_FUNCTION_READONLY_METHOD && ctx.Partition.Level >= messages.Level080 && slices.Contains(tags, messages.LiveTag) {
+		return messages.Errorf(messages.Invalid, apply.OpRun, k.String(), "a live read needs a read-only method")
+	}
+	return nil
 }
 
 // ReadID parses the ID of a call, or the first of count IDs, and checks that it belongs to this
