@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/chaos"
 )
@@ -121,6 +122,7 @@ func maxOverlap(all []workInterval, name func(workInterval) string) map[string]i
 // workers and a node are killed and the work moves to the other node.
 func TestManyModulesOnTwoCPUs(t *testing.T) {
 	chaos.Long(t)
+	conditions.Skip(t, conditions.CountsPerShard, conditions.Sharded) // each module may run one call, and nested must exhaust -w 2
 	modules := 50
 	l := newLab(t, 2, "--cpus", "1")
 	book := filepath.Join(l.Network.Dir, "book")

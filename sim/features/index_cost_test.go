@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 	"github.com/elasticcode/flow/sim/chaos"
 )
@@ -73,6 +74,7 @@ func (l *lab) lookUp(class string, where *messages.ActorFilter, want int) func()
 // TestCostOfIndexes logs what lookups, builds and writes cost, as ratios within one run.
 func TestCostOfIndexes(t *testing.T) {
 	chaos.Long(t)
+	conditions.Skip(t, conditions.RefusedByShards, conditions.Sharded) // it measures batches of methods
 	const few, samples = 10_000, 1000
 	l, many, random := newLab(t, 1), *indexedActors, rand.New(rand.NewPCG(90, 0))
 	report := func(what string, got, baseline time.Duration) {
