@@ -18,8 +18,10 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/elasticcode/flow/internal/api"
+	"github.com/elasticcode/flow/internal/shardquery"
 	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/model"
+	"github.com/elasticcode/flow/internal/state/model/sharded"
 	"github.com/elasticcode/flow/internal/state/shard"
 	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
@@ -34,6 +36,7 @@ type game struct {
 	functions []*messages.Function
 	runs      atomic.Int32 // without the log
 	stored    atomic.Int32 // runs with the log
+	writable  atomic.Int32 // those of them that were not read-only
 	needsLog  atomic.Bool
 	duringRun atomic.Pointer[func()] // is called once, after a run has read the state
 	failsOnce atomic.Bool
@@ -61,6 +64,9 @@ func newGame(t *testing.T, configure ...func(*api.Config)) *game {
 			done.Changes = &messages.Changes{State: []byte(`{"n":-1}`), Notifications: []string{`"said"`}}
 		case "Room.view", "Room.hand":
 			s.stored.Add(1)
+			if start.Kind != messages.FunctionKind_FUNCTION_READONLY_METHOD {
+				s.writable.Add(1)
+			}
 			s.interrupt()
 			done.Result, done.Failure, done.Shareable = runView(start.Function, start.State, start.Subject, start.Visits)
 		}
@@ -259,6 +265,7 @@ func (p *webPage) neverGot(text string) {
 
 func TestSubscribersShareTheRunsOfAView(t *testing.T) {
 	s := newGame(t)
+	shards := len(s.partitions())
 	var pages []*webPage
 	for i := range 20 {
 		p := s.open(s.token(fmt.Sprint("user", i), "")).view(1, "view")
@@ -269,8 +276,9 @@ func TestSubscribersShareTheRunsOfAView(t *testing.T) {
 	for _, p := range pages {
 		p.await(`"value":{"n":1}`)
 	}
-	if runs := s.runs.Load(); runs != 2 {
-		t.Errorf("the method ran %d times for two states", runs)
+	added := len(s.partitions()) - shards // by the condition Raised; a view runs again after its actor has moved
+	if runs := int(s.runs.Load()); runs < 2 || runs > 2+added {
+		t.Errorf("the method ran %d times for two states and %d added shards", runs, added)
 	}
 }
 
@@ -364,7 +372,7 @@ func TestAViewHasAnErrorWhileItsMethodIsNotReadOnly(t *testing.T) {
 	s.redeclare("view", func(f *messages.Function) { f.Kind = messages.FunctionKind_FUNCTION_READONLY_METHOD })
 	p.await(`"value":{"n":0}`)
 	p.neverGot("last")
-	if s.stored.Load() > 0 {
+	if s.writable.Load() > 0 {
 		t.Error("the view has called a method that can write")
 	}
 }
@@ -489,13 +497,35 @@ func TestAServerRestoresVisitsThatALeaderHasExpired(t *testing.T) {
 	s.awaitHooks("joined ada", "left ada", "joined ada")
 }
 
-func (s *game) partitions() []messages.GroupID {
-	var o *messages.Object
+func (s *game) class() (c shardquery.Class) {
 	_ = s.View(s.Within(), func(view kv.View, _ uint64) error {
-		o, _ = model.Get(view, messages.Kind_KIND_PROCESSOR, s.processor)
+		o, _ := model.Get(view, messages.Kind_KIND_PROCESSOR, s.processor)
+		c = shardquery.Class{Processor: o, Name: "Room", Route: model.ClassRoute(view, o, "Room")}
 		return nil
 	})
-	return shard.All(o.GetProcessor())
+	return c
+}
+
+func (s *game) partitions() []messages.GroupID { return shard.All(s.class().Processor.GetProcessor()) }
+
+// visitFromOtherServer stores visits to the lobby as the hub of the server "other/1" would. It repeats the command if
+// the actor has moved since its read.
+func (s *game) visitFromOtherServer(list ...*messages.Visit) {
+	s.T.Helper()
+	for m := (&messages.ChangeVisits{Server: "other/1", Number: 1}); m.Number <= sharded.Shards; m.Number++ {
+		found, partition, err := s.class().ReadActor(s.Within(), s.Query, "lobby", &messages.QueryRequest{Query: &messages.QueryRequest_ActorVersion{
+			ActorVersion: &messages.ActorVersionQuery{Processor: s.processor, Class: "Room", ActorId: "lobby"}}})
+		if shardquery.IsOutdated(err) {
+			continue
+		} else if err != nil {
+			s.T.Fatal(err)
+		}
+		m.Actors = []*messages.ActorVisits{{Processor: s.processor, Class: "Room", ActorId: "lobby", Stay: found.ActorVersion.Stay, Visits: list}}
+		if s.Must(partition, m).GetVisits().Actors[0].Error == nil {
+			return
+		}
+	}
+	s.T.Fatal("the partitions have refused the other server's visits")
 }
 
 func TestPresenceReachesOtherVisitorsWithoutTheLog(t *testing.T) {
@@ -516,10 +546,7 @@ func TestPresenceReachesOtherVisitorsWithoutTheLog(t *testing.T) {
 		t.Error("presence has reached a log")
 	}
 
-	far := &messages.ActorVisits{Processor: s.processor, Class: "Room", ActorId: "lobby", Visits: []*messages.Visit{{Id: "far", Subject: "cy"}}}
-	for _, partition := range s.partitions() {
-		s.Must(partition, &messages.ChangeVisits{Server: "other/1", Number: 1, Actors: []*messages.ActorVisits{far}})
-	}
+	s.visitFromOtherServer(&messages.Visit{Id: "far", Subject: "cy"})
 	s.Eventually("the other server got the values", func() bool { return string(sent.Load().GetValues()[id]) == `{"x": 99}` })
 	s.API.ReceivePresence(&messages.Presence{Server: "other/1", Processor: s.processor, Class: "Room", ActorId: "lobby", Values: map[string][]byte{"far": []byte("7"), "unlisted": []byte("8")}})
 	bob.await(`"far":7`)
@@ -554,6 +581,20 @@ func TestAViewFollowsAnActorWithoutStateToItsNewShard(t *testing.T) {
 	for i, p := range pages {
 		s.answers(tokenOf("admin"), "Actors/Set", fmt.Sprintf(`{"class": "game.Room", "actorId": "room%d", "state": "{\"n\":1}"}`, i), 200, "")
 		p.await(`"value":{"n":1}`)
+	}
+}
+
+func TestAFirstResultIncludesItsVisitAlthoughTheActorMoves(t *testing.T) {
+	conditions.Skip(t, conditions.CannotHaveShards, conditions.Sharded)
+	s := newGame(t)
+	home, p := s.class().Owner("lobby"), s.open(s.token("ada", visits))
+	s.Mu.Lock()
+	s.BeforePropose = sync.OnceFunc(s.raiseShards) // the first command stores the visit
+	s.Mu.Unlock()
+	p.view(1, "here").await(`"value":"ada"`)
+	p.neverGot(`"value":""`)
+	if s.class().Owner("lobby") == home {
+		t.Fatal("the actor has not moved")
 	}
 }
 
@@ -765,13 +806,11 @@ func TestLimitsOfASubjectAnActorAndANode(t *testing.T) {
 	refused.renew(s.token("dan", ""))
 	refused.view(2, "view").await(`{"id":2,"value"`)
 
-	crowd := &messages.ActorVisits{Processor: s.processor, Class: "Room", ActorId: "lobby"}
+	var crowd []*messages.Visit
 	for i := range messages.MaxVisits {
-		crowd.Visits = append(crowd.Visits, &messages.Visit{Id: fmt.Sprint(i), Subject: "bob"})
+		crowd = append(crowd, &messages.Visit{Id: fmt.Sprint(i), Subject: "bob"})
 	}
-	for _, partition := range s.partitions() {
-		s.Must(partition, &messages.ChangeVisits{Server: "other/1", Number: 1, Actors: []*messages.ActorVisits{crowd}})
-	}
+	s.visitFromOtherServer(crowd...)
 	late := s.open(s.token("cy", visits)).view(1, "view")
 	late.await("the actor has too many visits")
 	late.renew(s.token("dan", ""))

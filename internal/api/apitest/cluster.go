@@ -34,11 +34,14 @@ func (w *world) Propose(ctx context.Context, to messages.GroupID, m proto.Messag
 	}
 	w.Mu.Lock()
 	w.Proposed = append(w.Proposed, m)
-	stalled := w.Stalled
+	stalled, before := w.Stalled, w.BeforePropose
 	w.Mu.Unlock()
 	if stalled {
 		<-ctx.Done()
 		return nil, nil, ctx.Err()
+	}
+	if before != nil {
+		before()
 	}
 	if to != messages.Meta {
 		w.raiseBefore(m)

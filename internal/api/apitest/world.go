@@ -54,6 +54,8 @@ type world struct {
 
 	// OnQuery is called with Mu held before a partition answers a query. It returns the view to read, or an error.
 	OnQuery func(*messages.QueryRequest, kv.View) (kv.View, error)
+	// BeforePropose is called without Mu before a group applies a command of the API.
+	BeforePropose func()
 
 	LetGo func()
 

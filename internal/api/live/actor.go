@@ -16,6 +16,7 @@ import (
 const (
 	checkInterval = 20 * time.Millisecond // between two reads of an actor's version
 	maxCheckPause = 2 * time.Second       // after failed ones
+	maxMovePause  = time.Second / 2       // the longest of those during which views wait for the visits of a moved actor
 )
 
 // Actor names an actor.
@@ -78,11 +79,18 @@ func (a *actor) run() {
 			a.hub.locked(a.announce)
 			pause, retries = 0, 0
 		} else {
-			a.hub.locked(func() { a.fail(err) })
 			pause = retries.next(checkInterval, maxCheckPause)
+			if pause > maxMovePause || !isFromMove(err) { // otherwise a visitor's first view could lack its visit
+				a.hub.locked(func() { a.fail(err) })
+			}
 		}
 		wake.After(a.hub.ctx, checkInterval-time.Since(began))
 	}
+}
+
+// isFromMove reports whether a request may have failed only because the actor's shards have just changed.
+func isFromMove(err error) bool {
+	return errors.Is(err, messages.Conflict) || shardquery.IsOutdated(err)
 }
 
 // isNeeded reports whether the actor still has views or visits. Otherwise it removes the actor from the hub.
