@@ -313,6 +313,7 @@ func TestEveryOutcomeAfterAClaimSeesTheLease(t *testing.T) {
 		stored messages.CallState
 	}{
 		"the turn":        {func(*messages.Complete) {}, queued, queued},
+		"a cost":          {func(turn *messages.Complete) { turn.Cost = new(int64(5)) }, queued, queued},
 		"another attempt": {func(turn *messages.Complete) { turn.Attempt++ }, running, running},
 		"another session": {func(turn *messages.Complete) { turn.Session = "b/1" }, running, running},
 		"another slot":    {func(turn *messages.Complete) { turn.Slot = "t" }, running, running},
