@@ -2,7 +2,10 @@
 
 import asyncio
 import contextlib
+import enum
+import hashlib
 import itertools
+import json
 import os
 import shutil
 import sys
@@ -18,6 +21,7 @@ from test_crash_tests import report, search  # noqa: E402
 from test_node_durable import BIN, until  # noqa: E402
 
 from elasticcode import Actor, Refused, RemoteError, Socket, durable, step, testing, this_call  # noqa: E402
+from elasticcode._durable._replay import VERSION, Execution, Program  # noqa: E402
 from elasticcode._testing import _search  # noqa: E402
 
 
@@ -108,6 +112,22 @@ class InProcess(Steps, unittest.TestCase):
 
         with testing.local({"mutates": mutates}), self.assertRaisesRegex(BaseException, "the step second 0 was requested, but the step second 1"):
             Socket("mutates")()
+
+
+class Digests(unittest.TestCase):
+    def digest_of(self, name):
+        async def function():
+            await step(name, int)
+
+        program = Program(function, __file__, lambda: ([], {}, None), lambda value, *_, **__: json.dumps(value).encode(), None, contextlib.nullcontext)
+        execution = Execution(program, "00" * 16, VERSION)
+        self.addCleanup(execution.discard)
+        return json.loads(execution.run({"number": 1, "time": 1000}).changes)["requests"][0]["digest"]
+
+    def test_a_digest_does_not_depend_on_the_worker_s_earlier_steps(self):
+        members = [enum.Enum(name, {"SEND": "send"}, type=str).SEND for name in ("Mail", "Parcel")]  # equal, but formatted differently
+        for name in ("send", *members):
+            self.assertEqual(self.digest_of(name), hashlib.sha256(f"step\n{name}".encode()).hexdigest()[:32])
 
 
 class CrashTests(unittest.TestCase):

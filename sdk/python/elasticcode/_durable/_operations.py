@@ -104,7 +104,7 @@ class Operations(Transaction):
         fields: dict[str, Any] = {"kind": "step", "target": name}
         if policy:
             fields["policy"] = policy
-        request = self._add(Request(fields), _step_digest(name))
+        request = self._add(Request(fields), _cached_digest(f"step\n{name}"))
         self._closures[request] = Closure(function, self._initial)
         return request
 
@@ -268,9 +268,7 @@ def _digest(identity: str) -> str:
     return sha256(identity.encode()).hexdigest()[:32]
 
 
-@lru_cache(maxsize=1024)
-def _step_digest(name: str) -> str:
-    return _digest(f"step\n{name}")
+_cached_digest = lru_cache(maxsize=1024)(_digest)  # for short identities that repeat
 
 
 def _canonical(text: str) -> str:
