@@ -179,9 +179,15 @@ func TestShellCleansUp(t *testing.T) {
 // printsSomething waits until the first call has printed, which shows that it is running.
 func (s *subject) printsSomething() {
 	s.t.Helper()
-	first, _ := s.runs(messages.NewCallID("call 1", 1, 0), 1)
+	s.awaitPrinting(work("call 1", ""))
+}
+
+// awaitPrinting waits until a running attempt has printed something.
+func (s *subject) awaitPrinting(w Work) {
+	s.t.Helper()
+	sent, _ := s.runs(w.Call, w.Attempt)
 	for begin := time.Now(); time.Since(begin) < limit; {
-		if printed, _ := s.live.head(first.Seq); printed > 0 {
+		if printed, _ := s.live.head(sent.Seq); printed > 0 {
 			return
 		}
 	}
