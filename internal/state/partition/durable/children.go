@@ -46,11 +46,7 @@ func send(ctx *apply.Context, k *socket.Socket, rec *call.Record, h *journal.Hea
 		}
 		return stored
 	}
-	id := messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, requests.Partition(ctx, r))
-	if closure != nil && h.Number == 0 { // only one round limits the number of steps
-		id = idempotency.WithParentTime(ctx, rec.ID(), id)
-	}
-	id = idempotency.UnusedID(ctx, rec.ID(), id)
+	id := idempotency.UnusedID(ctx, rec.ID(), messages.ChildID(rec.ID(), h.ChildSeed(), r.Digest, r.Ordinal, requests.Partition(ctx, r)))
 	step := &messages.Step{Request: r.Number, Round: h.Number, Hops: rec.Hops, Commit: childCommit(ctx, k, h, r),
 		Supervised: ctx.Partition.Level >= messages.LevelChildren, Closure: closure}
 	if r.Kind == messages.RequestKind_REQUEST_WORKFLOW && h.Pin != "" && ctx.Partition.Level >= messages.LevelChildren {

@@ -24,16 +24,6 @@ func Reusable(ctx *apply.Context, id messages.CallID) bool {
 	return !timed && !id.IsZero() && ctx.Partition.Level >= messages.LevelDirectSteps
 }
 
-// WithParentTime returns a step's ID with the time of its parent's, if that has one. A recent ID is known to be new
-// without a lookup, and is stored near the others. Only 46 bits then tell apart the steps of one millisecond, so the
-// members of a batch, which share their time, keep the whole hash.
-func WithParentTime(ctx *apply.Context, parent, id messages.CallID) messages.CallID {
-	if _, timed := parent.Milliseconds(); timed && parent.Index() == 0 && ctx.Partition.Level >= messages.Level080 {
-		copy(id[:8], parent[:]) // time, version and partition
-	}
-	return id
-}
-
 // NextID returns the ID to try if id is in use.
 func NextID(id messages.CallID) messages.CallID {
 	return messages.ChildID(id, nil, nil, 0, id.Partition())
@@ -71,9 +61,6 @@ func AnswerKey(ctx *apply.Context, sender *call.Record, id messages.CallID) mess
 // is refused, so its children need no lookup among the remembered IDs.
 func KnownChild(ctx *apply.Context, parent, id messages.CallID) bool {
 	if _, timed := parent.Milliseconds(); timed && ctx.Partition.Level >= messages.LevelDirectSteps {
-		if ctx.IsNew(id) {
-			return false
-		}
 		_, stored := call.Known(ctx.Tx, id)
 		return stored
 	}
