@@ -132,6 +132,7 @@ func takeFirst(ctx *apply.Context, k *socket.Socket, e mailbox.Entry) (*call.Rec
 
 // Load reads a record that must exist.
 func Load(ctx *apply.Context, seq uint64) *call.Record {
+	ctx.Recent.Calls.Flush(ctx.Tx)
 	rec, ok := ctx.Recent.Calls.Take(ctx.Tx, seq)
 	if !ok {
 		apply.Fail("call %d has no record", seq)

@@ -115,7 +115,10 @@ func ReturnLease(ctx *apply.Context, l slot.Lease, began bool, note string) {
 
 // EndLease ends a lease and decides what happens to its call, unless the call was cancelled.
 func EndLease(ctx *apply.Context, l slot.Lease, then func(k *socket.Socket, rec *call.Record)) *call.Record {
-	rec := Load(ctx, l.Seq)
+	rec := ctx.Recent.Calls.TakePostponed(l.Seq) // its lease is not aborting, so then writes it
+	if rec == nil {
+		rec = Load(ctx, l.Seq)
+	}
 	k := ctx.MustSocket(rec.Socket)
 	unlease(ctx, k)
 	if rec.HasLimitPlace() {

@@ -120,11 +120,13 @@ func LeaseClaimed(ctx *apply.Context, k *socket.Socket, rec *call.Record, l *slo
 }
 
 // replacesPostponed reports whether an outcome is the ordinary end of the turn that was just claimed. Any other
-// outcome could read that call's stored record. So could one with a cost, because correctCost can take the record
-// without writing it.
+// outcome could read that call's stored record.
 func replacesPostponed(ctx *apply.Context, c *messages.Complete) bool {
 	rec := ctx.Recent.Calls.Postponed()
-	return rec != nil && !ctx.Recent.Uncached && (c.Outcome == messages.Outcome_OK || c.Outcome == messages.Outcome_SUSPENDED) && c.Cost == nil &&
+	if rec == nil || ctx.Recent.Uncached || ctx.Partition.Level < messages.Level080 {
+		return false
+	}
+	return (c.Outcome == messages.Outcome_OK || c.Outcome == messages.Outcome_SUSPENDED) &&
 		bytes.Equal(c.Call, rec.Id) && c.Attempt == rec.Attempt && c.Session == rec.Session && c.Slot == rec.Slot
 }
 

@@ -36,12 +36,19 @@ func (m *Recent) Put(tx kv.Tx, r *Record) {
 	}
 }
 
-// Postpone is like Put, but only Take sees the record until Flush. That saves the write if the record is
-// taken first, and the caller of Take must then write it.
+// Postpone is like Put, but the record is written only by Flush. No read sees it until then.
 func (m *Recent) Postpone(r *Record) { m.postponed = r }
 
 // Postponed returns the record that Flush would write, or nil.
 func (m *Recent) Postponed() *Record { return m.postponed }
+
+// TakePostponed returns the postponed record of a call, or nil. That saves its write, so the caller must write it.
+func (m *Recent) TakePostponed(seq uint64) (r *Record) {
+	if m.postponed != nil && m.postponed.Seq == seq {
+		r, m.postponed = m.postponed, nil
+	}
+	return r
+}
 
 // Flush writes the postponed record, if there is one.
 func (m *Recent) Flush(tx kv.Tx) {
@@ -52,13 +59,7 @@ func (m *Recent) Flush(tx kv.Tx) {
 }
 
 // Take reads a record, as Get does. It is the caller's, who may change it.
-func (m *Recent) Take(view kv.View, seq uint64) (*Record, bool) {
-	if r := m.postponed; r != nil && r.Seq == seq {
-		m.postponed = nil
-		return r, true
-	}
-	return m.read(view, seq, false)
-}
+func (m *Recent) Take(view kv.View, seq uint64) (*Record, bool) { return m.read(view, seq, false) }
 
 // Peek is like Take, but the caller must neither change nor keep the record.
 func (m *Recent) Peek(view kv.View, seq uint64) (*Record, bool) { return m.read(view, seq, true) }
