@@ -451,6 +451,8 @@ func TestEndedChildReportsItsRetriesAndDuration(t *testing.T) {
 			apply.RecordChild(ctx, &messages.Call{Socket: id}, IsFailed, &messages.ChildMetrics{Name: "child", Retried: 2})
 		}
 	}
+	ctx.Changed = true
+	ctx.Save()
 	children := func(q *messages.MetricsQuery) []*messages.StoredStep {
 		q.Sockets = []string{"durable"}
 		return partition.Metrics(f.State, q, f.Now).Series[0].Children
