@@ -91,7 +91,7 @@ func storedNothing(err error) bool {
 // wasRefused is like storedNothing, but includes the errors that a retry would repeat.
 func wasRefused(err error) bool {
 	var e *requestError
-	return storedNothing(err) || errors.As(err, &e) && e.kind != ErrUnreachable && e.kind != errInternal
+	return storedNothing(err) || errors.As(err, &e) && !errors.Is(e.kind, ErrUnreachable) && !errors.Is(e.kind, errInternal)
 }
 
 // allowRetry makes the error of a full actor temporary.
