@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/elasticcode/flow/internal/testsupport/conditions"
 	"github.com/elasticcode/flow/messages"
 )
 
@@ -33,6 +34,7 @@ func TestCallsJoinOnlyRunsThatTheirSenderSees(t *testing.T) {
 
 // A lost partition may have another user's calls in a run that looks new.
 func TestOnlyVisibleRunsCanBeJoinedWhileAPartitionIsLost(t *testing.T) {
+	conditions.Skip(t, conditions.CannotHaveShards, conditions.Sharded)
 	s := access(t, []string{"RUN_TASK sample.emit_one"})
 	send := func(run string) (int, string) {
 		return s.post("Tasks/Submit", `{"socket": "sample.emit_one", "data": "{\"one\": 1}", "tracking": "`+run+`"}`, tokenOf("right"))
