@@ -98,6 +98,27 @@ func TestUVIsInstalledOnceAndGetsTheSettingsOfPip(t *testing.T) {
 	}
 }
 
+func TestASecretForPipReachesTheInstallerOfANodeWithUVOnItsPath(t *testing.T) {
+	for variable, want := range map[string]string{"PIP_EXTRA_INDEX_URL": "the node's copy has ***", "UV_INDEX": "the uv on PATH has ***"} {
+		t.Run(variable, func(t *testing.T) {
+			s, wheels := sourceWithWheels(t)
+			publishUV(t, wheels, `echo "the node's copy has $UV_INDEX"`)
+			programs := t.TempDir()
+			script := "#!/bin/sh\nif [ $1 = venv ]; then exec $3 -m venv --without-pip $4; fi\necho \"the uv on PATH has $UV_INDEX\"\n"
+			if err := os.WriteFile(filepath.Join(programs, "uv"), []byte(script), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			t.Setenv("PATH", programs+string(os.PathListSeparator)+os.Getenv("PATH"))
+			provideSecrets(s, "file:///private")
+			p := codetest.NewRepository(t, map[string]string{"m.py": ""}).Processor("m")
+			p.BuildSecrets = []string{variable + "=index"}
+			if _, said, err := prepareWith(t, s, p, "little"); err != nil || !strings.Contains(said, want) {
+				t.Errorf("%v; %q is missing from:\n%s", err, want, said)
+			}
+		})
+	}
+}
+
 func TestPipInstallsWhatUVDoesNot(t *testing.T) {
 	for name, c := range map[string]struct{ script, setting, want string }{
 		"uv is not available":    {"", "", "cannot install uv"},

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"github.com/elasticcode/flow/internal/code/build"
 	"github.com/elasticcode/flow/internal/code/diskcache"
@@ -77,7 +78,7 @@ func (b *builder) build(ctx context.Context, s *Installer) error {
 // copy of uv, or else pip.
 func (b *builder) makeInstaller(ctx context.Context, s *Installer) error {
 	python := b.needs.Interpreter.Path
-	if uv, err := exec.LookPath("uv"); err == nil && !s.PipOnly {
+	if uv, err := exec.LookPath("uv"); err == nil && !s.PipOnly && !b.secretConfiguresPip() {
 		b.install = []string{uv, "pip", "install", "--python", b.interpreter(), "--compile-bytecode"}
 		return b.run(ctx, uv, "venv", "--python", python, b.dir)
 	}
@@ -91,6 +92,17 @@ func (b *builder) makeInstaller(ctx context.Context, s *Installer) error {
 		}
 	}
 	return b.usePip(ctx)
+}
+
+// secretConfiguresPip reports whether a build secret is one of pip's variables. The uv on PATH would
+// ignore it, and could install a public package instead of a private one with the same name.
+func (b *builder) secretConfiguresPip() bool {
+	for variable := range b.secrets.Values {
+		if strings.HasPrefix(variable, "PIP_") {
+			return true
+		}
+	}
+	return false
 }
 
 // usePip selects the interpreter's pip as the installer. If there is none, it adds pip to the
