@@ -16,7 +16,7 @@ type Difference struct {
 var Differences = []Difference{
 	{Name: "order", Subject: "Order and priorities",
 		Text: "They hold only within each shard. " +
-			"That affects calls that wait for a slot or a shared limit, the turns of mailbox keys, and the exports of a [sink](../guides/sinks.md). " +
+			"That affects calls that wait for a slot or a shared limit, the rotation among mailbox keys, and the exports of a [sink](../guides/sinks.md). " +
 			"A free slot can take a tenth of a second to reach another shard."},
 	{Name: "placeholders", Subject: "Gates",
 		Text: "A failed call's [placeholder](../reference/gates.md) can overtake older calls in other shards."},
@@ -32,7 +32,7 @@ var Differences = []Difference{
 	{Name: "batches", Subject: "The API method `Tasks/SubmitBatch`",
 		Text: "It fails with `INVALID` for actors or mailbox keys that are spread. The SDKs then send the calls one by one."},
 	{Name: "filling", Subject: "The setting [`batch`](../guides/batches.md)",
-		Text: "Without `per`, each shard fills its own batches. With `per`, a moving key leaves its retries behind. They run one by one, outside the key's limits."},
+		Text: "Without `per`, each shard fills its own batches. With `per`, a moving key's retries stay at the former owner. They run unbatched, outside the key's limits."},
 	{Name: "moving batches", Subject: "Batches of a moving key",
 		Text: "A partly filled batch starts without waiting for `max_wait`. The key's new calls form the next batch."},
 	{Name: "settings", Subject: "Limits of the processor",
@@ -46,19 +46,19 @@ var Differences = []Difference{
 	{Name: "reads", Subject: "Read-only methods of a moving actor",
 		Text: "If one is running, the actor's other methods wait until it ends."},
 	{Name: "clocks", Subject: "[Answers with a match](../reference/events.md#shards)",
-		Text: "A call ignores answers that are older than itself. A shard that is new, or was unreachable, relies on the servers' clocks to tell which is older."},
+		Text: "A call ignores answers that are older than itself. A shard that is new, or was unreachable, uses the servers' clocks to tell whether an answer preceded a call."},
 	{Name: "sent answers", Subject: "Answers from an actor or a durable function", Test: "TestAFunctionsAnswerCanReachALaterCall",
-		Text: "An answer can also reach a call that Flow accepted just after the answer was committed."},
+		Text: "A call can receive an answer that was committed just before Flow accepted the call."},
 	{Name: "blocked calls", Subject: "A task that waits for another call", Test: "TestAWaitingCallDoesNotCountTowardTheLimit",
 		Text: "It does not count toward `-w` or a quota."},
 	{Name: "silent borrower", Subject: "`-w`, while a shard is [lost](#failures)", Test: "TestALenderUsesItsSlotsWhileTheBorrowerIsSilent",
 		Text: "Within ten seconds, the other shards take back the slots that they lent it. Its calls may still be running, so the total can exceed `-w`."},
 	{Name: "places", Subject: "[Shared limits](../guides/limits.md#shared-limits) outside the home", Test: "TestOnlyAnExplanationHasTheCauseFromHome",
 		Text: "Lists show which limit a call waits for, but only `flowcli explain call` shows why. " +
-			"A call can start a quarter of a second after the limit admits it, even if the limit was paused meanwhile."},
+			"A call can start a quarter of a second after the limit admits it, even if the limit was paused meanwhile. " +
+			"A call [of unknown cost](../reference/shared-limits.md#estimates) delays the next call for at most a minute."},
 	{Name: "lost places", Subject: "Shared limits and lost shards", Test: "TestALostShardKeepsItsPlacesUntilARecovery",
-		Text: "A lost shard's calls keep their places in the limit. If the home is lost, no call with a shared limit starts. " +
-			"Even if no shard is lost, a call [of unknown cost](../reference/shared-limits.md#estimates) that runs outside the home delays the next call for at most a minute."},
+		Text: "A lost shard's calls keep their places in the limit. If the home is lost, no call with a shared limit starts."},
 	{Name: "sources", Subject: "[Sources](../guides/sources.md)", Test: "TestAnyShardCanBlockASource",
 		Text: "A source pauses when any shard has too many waiting calls, so three shards can hold three times as many."},
 	{Name: "deadlocks", Subject: "Deadlocks across shards",
