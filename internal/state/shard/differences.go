@@ -16,13 +16,13 @@ type Difference struct {
 var Differences = []Difference{
 	{Name: "order", Subject: "Order and priorities",
 		Text: "They hold only within each shard. " +
-			"That affects calls that wait for a slot or a shared limit, the rotation among mailbox keys, and the exports of a [sink](../guides/sinks.md). " +
+			"That affects calls that wait for a slot or a shared limit, [fairness between mailbox keys](../guides/tenants.md), and the exports of a [sink](../guides/sinks.md). " +
 			"A free slot can take a tenth of a second to reach another shard."},
 	{Name: "placeholders", Subject: "Gates",
 		Text: "A failed call's [placeholder](../reference/gates.md) can overtake older calls in other shards."},
 	{Name: "retention", Subject: "Retention",
 		Text: "Each shard applies limits such as `--keep-calls` separately, so three shards keep three times as many calls. " +
-			"One shard can keep an event's answer longer than another."},
+			"A late wait can find an [old answer](../reference/events.md#retention) in one shard, but miss it in another."},
 	{Name: "keys", Subject: "[Idempotency keys](../guides/idempotency.md#send-a-call-only-once)",
 		Text: "If you reuse a key for another actor, mailbox key or socket, it can create a second call instead of failing."},
 	{Name: "moving keys", Subject: "Limits of a [moving key](#how-keys-move)", Test: "TestAMovingKeyHasAQueueOnEachSide",
@@ -32,7 +32,7 @@ var Differences = []Difference{
 	{Name: "batches", Subject: "The API method `Tasks/SubmitBatch`",
 		Text: "It fails with `INVALID` for actors or mailbox keys that are spread. The SDKs then send the calls one by one."},
 	{Name: "filling", Subject: "The setting [`batch`](../guides/batches.md)",
-		Text: "Without `per`, each shard fills its own batches. With `per`, a moving key's retries stay at the former owner. They run unbatched, outside the key's limits."},
+		Text: "Without `per`, each shard fills its own batches. With `per`, a moving key's calls that wait for a retry stay at the former owner. They run there unbatched, outside the key's limits."},
 	{Name: "moving batches", Subject: "Batches of a moving key",
 		Text: "A partly filled batch starts without waiting for `max_wait`. The key's new calls form the next batch."},
 	{Name: "settings", Subject: "Limits of the processor",
@@ -46,9 +46,10 @@ var Differences = []Difference{
 	{Name: "reads", Subject: "Read-only methods of a moving actor",
 		Text: "If one is running, the actor's other methods wait until it ends."},
 	{Name: "clocks", Subject: "[Answers with a match](../reference/events.md#shards)",
-		Text: "A call ignores answers that are older than itself. A shard that is new, or was unreachable, uses the servers' clocks to tell whether an answer preceded a call."},
-	{Name: "sent answers", Subject: "Answers from an actor or a durable function", Test: "TestAFunctionsAnswerCanReachALaterCall",
-		Text: "A call can receive an answer that was committed just before Flow accepted the call."},
+		Text: "A shard that is new, or was unreachable, uses the servers' clocks to tell whether an answer " +
+			"[precedes a call](../guides/events.md#pitfall-an-answer-that-precedes-the-call). A wrong clock can mislead it."},
+	{Name: "sent answers", Subject: "Answers with a match that an actor or a durable function sends", Test: "TestAFunctionsAnswerCanReachALaterCall",
+		Text: "They take a moment to travel between shards. So a call can receive an answer that was sent just before the call."},
 	{Name: "blocked calls", Subject: "A task that waits for another call", Test: "TestAWaitingCallDoesNotCountTowardTheLimit",
 		Text: "It does not count toward `-w` or a quota."},
 	{Name: "silent borrower", Subject: "`-w`, while a shard is [lost](#failures)", Test: "TestALenderUsesItsSlotsWhileTheBorrowerIsSilent",
@@ -56,7 +57,7 @@ var Differences = []Difference{
 	{Name: "places", Subject: "[Shared limits](../guides/limits.md#shared-limits) outside the home", Test: "TestOnlyAnExplanationHasTheCauseFromHome",
 		Text: "Lists show which limit a call waits for, but only `flowcli explain call` shows why. " +
 			"A call can start a quarter of a second after the limit admits it, even if the limit was paused meanwhile. " +
-			"A call [of unknown cost](../reference/shared-limits.md#estimates) delays the next call for at most a minute."},
+			"A call [of unknown cost](../reference/shared-limits.md#estimates) delays the next call for at most a minute, instead of until the cost is known."},
 	{Name: "lost places", Subject: "Shared limits and lost shards", Test: "TestALostShardKeepsItsPlacesUntilARecovery",
 		Text: "A lost shard's calls keep their places in the limit. If the home is lost, no call with a shared limit starts."},
 	{Name: "sources", Subject: "[Sources](../guides/sources.md)", Test: "TestAnyShardCanBlockASource",
