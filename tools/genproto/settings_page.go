@@ -24,14 +24,17 @@ A setting has the same name wherever you write it:
 | Flag | ´flowcli update socket NAME --rate-limit 10/s´ |
 | [Compose file](../guides/compose.md) | ´rate_limit: 10/s´ |
 
-- An alias works wherever the name does. Two spellings with different values are an error.
-- ´flowcli add socket --concurrency´ is the one exception. It raises the processor's concurrency, so
-  use ´--key-concurrency´ with that command.
+- An alias works wherever the name does, except
+  [´concurrency´](workers.md#other-options-named-concurrency) in ´flowcli add socket´. Two spellings
+  with different values are an error.
 - A duration is written as ´500ms´, ´90s´, ´1h30m´ or ´7d´. In code and flags, a number without a
   unit means seconds. Compose files require the unit.
 - ´@webhook´ accepts the settings of ´@task´. A setting on an actor's method overrides the same
   setting on its class.
 - The [API](methods.md) and JSON output use the name of the API field, and their own units.
+- If code can declare a setting, its entry says whether Python's
+  [´testing.local´](../guides/testing.md#test-without-a-node) simulates it always, never, or only in
+  [crash tests](../guides/crash-tests.md).
 `, "´", "`")
 
 // formNames describes the values of each form. Other forms are text.
@@ -75,7 +78,7 @@ func (s setting) facts() []string {
 		facts = append(facts, "Aliases: "+quoted(s.Aliases))
 	}
 	if len(s.Decorators) > 0 {
-		facts = append(facts, "Modelled by `testing.local`: "+string(modelledLocally[s.Name]))
+		facts = append(facts, "Simulated by `testing.local`: "+string(modelledLocally[s.Name]))
 	}
 	var places []string
 	for _, decorator := range s.Decorators {
