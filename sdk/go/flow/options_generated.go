@@ -113,8 +113,8 @@ func Per(value string) Option {
 }
 
 // KeyConcurrency sets key_concurrency: maximum number of calls in progress for each value of the
-// argument named by [Per]; 0 means no limit, but 1 if busy is join or replace, or with debounce or
-// cache.
+// argument named by [Per]; 0 means no limit. With debounce, cache, or busy set to join or replace,
+// 0 acts as 1.
 //
 // It applies to [HandleTask], [HandleDurable], [HandleLimit].
 func KeyConcurrency(n int) Option {

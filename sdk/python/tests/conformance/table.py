@@ -55,8 +55,8 @@ SPELLINGS = [
     *_with_and_without("API", "api", _TAGGED_POLICY),
     *_with_and_without("Child of an actor", "actor child", _TAGGED_POLICY),
     *_with_and_without("Child of a durable function", "durable child", _TAGGED_POLICY),
-    Spelling("Call from a durable function's `step()`", "closure"),
-    *_with_and_without("Step", "step", _POLICY),
+    Spelling("Call sent inside a `step()` closure", "closure"),
+    *_with_and_without("Step of a workflow", "step", _POLICY),
     *_with_and_without("Element of a map", "element", _POLICY),
     Spelling("Step of a child workflow", "child step"),
     Spelling("Celery", "celery"),
@@ -96,7 +96,7 @@ _REMOTE = {"typescript", "go", "go stream", "go sdk", "api", "rest", "released",
 _STEPS = {"step", "element", "child step"}
 _INSIDE = {"actor child", "durable child", *_STEPS}
 _ALL = {*_PYTHON, *_REMOTE, *_INSIDE, "plug", "schedule"}
-_NEEDS_A_NODE = _skip({"local"}, "This check needs a real node.")
+_NEEDS_A_NODE = _skip({"local"}, "Not tested, because the test needs a real node.")
 _LIKE_A_FUNCTION = _skip({"closure"}, "A closure sends calls like a plain function, so the rows for Python apply.")
 _DELAYED = {"delay", "at"}
 
@@ -143,7 +143,7 @@ RULES = {
     "deadlock": [
         Rule({"local"}, targets={"actor"}),
         _NEEDS_A_NODE,
-        _skip({*_REMOTE, "plug", "schedule", "actor child"}, "This check needs a function that sends the call and waits for it."),
+        _skip({*_REMOTE, "plug", "schedule", "actor child"}, "Not tested, because the test needs a function that sends the call and waits for it."),
         _skip({*_ALL, "closure"}, "Only actors and functions with a limit per key hold a key.", _except("actor", "keyed")),
         Rule({*_PYTHON, *_INSIDE, "closure"}),
     ],
