@@ -24,9 +24,9 @@ A setting has the same name wherever you write it:
 | Flag | ´flowcli update socket NAME --rate-limit 10/s´ |
 | [Compose file](../guides/compose.md) | ´rate_limit: 10/s´ |
 
-- An alias works wherever the name does, except
-  [´concurrency´](workers.md#other-options-named-concurrency) in ´flowcli add socket´. Two spellings
-  with different values are an error.
+- A setting's aliases work wherever its name does. Two spellings with different values are an error.
+- In ´flowcli add socket´, [´--concurrency´](workers.md#other-options-named-concurrency) is not an
+  alias of ´--key-concurrency´.
 - A duration is written as ´500ms´, ´90s´, ´1h30m´ or ´7d´. In code and flags, a number without a
   unit means seconds. Compose files require the unit.
 - ´@webhook´ accepts the settings of ´@task´. A setting on an actor's method overrides the same

@@ -119,7 +119,7 @@ RULES = {
         _LIKE_A_FUNCTION,
         Rule({"local"}, targets={"actor"}),
         _NEEDS_A_NODE,
-        _skip(_DELAYED, "A delayed call gives up its place."),
+        _skip(_DELAYED, "Later calls can overtake a delayed call."),
         _skip({"plug", "schedule"}, "No sender chooses an order."),
         Rule(_PYTHON | _REMOTE | _INSIDE),
     ],
