@@ -20,9 +20,9 @@ var Differences = []Difference{
 			"A free slot can take a tenth of a second to reach another shard."},
 	{Name: "placeholders", Subject: "Gates",
 		Text: "A failed call's [placeholder](../reference/gates.md) can overtake older calls in other shards."},
-	{Name: "retention", Subject: "Retention",
+	{Name: "retention", Subject: "Retention of calls and answers",
 		Text: "Each shard applies limits such as `--keep-calls` separately, so three shards keep three times as many calls. " +
-			"A late wait can find an [old answer](../reference/events.md#retention) in one shard, but miss it in another."},
+			"One shard can drop an [old answer to an event](../reference/events.md#retention) that another shard's calls can still receive."},
 	{Name: "keys", Subject: "[Idempotency keys](../guides/idempotency.md#send-a-call-only-once)",
 		Text: "If you reuse a key for another actor, mailbox key or socket, it can create a second call instead of failing."},
 	{Name: "moving keys", Subject: "Limits of a [moving key](#how-keys-move)", Test: "TestAMovingKeyHasAQueueOnEachSide",
@@ -49,15 +49,15 @@ var Differences = []Difference{
 		Text: "A shard that is new, or was unreachable, uses the servers' clocks to tell whether an answer " +
 			"[precedes a call](../guides/events.md#pitfall-an-answer-that-precedes-the-call). A wrong clock can mislead it."},
 	{Name: "sent answers", Subject: "Answers with a match that an actor or a durable function sends", Test: "TestAFunctionsAnswerCanReachALaterCall",
-		Text: "They take a moment to travel between shards. So a call can receive an answer that was sent just before the call."},
+		Text: "A call normally ignores older answers. But it can receive one that was still on its way between shards."},
 	{Name: "blocked calls", Subject: "A task that waits for another call", Test: "TestAWaitingCallDoesNotCountTowardTheLimit",
 		Text: "It does not count toward `-w` or a quota."},
 	{Name: "silent borrower", Subject: "`-w`, while a shard is [lost](#failures)", Test: "TestALenderUsesItsSlotsWhileTheBorrowerIsSilent",
 		Text: "Within ten seconds, the other shards take back the slots that they lent it. Its calls may still be running, so the total can exceed `-w`."},
-	{Name: "places", Subject: "[Shared limits](../guides/limits.md#shared-limits) outside the home", Test: "TestOnlyAnExplanationHasTheCauseFromHome",
-		Text: "Lists show which limit a call waits for, but only `flowcli explain call` shows why. " +
-			"A call can start a quarter of a second after the limit admits it, even if the limit was paused meanwhile. " +
-			"A call [of unknown cost](../reference/shared-limits.md#estimates) delays the next call for at most a minute, instead of until the cost is known."},
+	{Name: "places", Subject: "[Shared limits](../guides/limits.md#shared-limits) outside the home shard", Test: "TestOnlyAnExplanationHasTheCauseFromHome",
+		Text: "First, lists name the limit that a call waits for, but only `flowcli explain call` shows its state, such as full or paused. " +
+			"Second, a call can start a quarter of a second after the limit admits it, even if the limit was paused meanwhile. " +
+			"Third, a call [of unknown cost](../reference/shared-limits.md#estimates) delays the next call for at most a minute, instead of until the cost is known."},
 	{Name: "lost places", Subject: "Shared limits and lost shards", Test: "TestALostShardKeepsItsPlacesUntilARecovery",
 		Text: "A lost shard's calls keep their places in the limit. If the home is lost, no call with a shared limit starts."},
 	{Name: "sources", Subject: "[Sources](../guides/sources.md)", Test: "TestAnyShardCanBlockASource",
