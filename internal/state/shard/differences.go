@@ -24,7 +24,7 @@ var Differences = []Difference{
 		Text: "Each shard applies limits such as `--keep-calls` separately, so three shards keep three times as many calls. " +
 			"One shard can drop an [old answer to an event](../reference/events.md#retention) that another shard's calls can still receive."},
 	{Name: "keys", Subject: "[Idempotency keys](../guides/idempotency.md#send-a-call-only-once)",
-		Text: "If you reuse a key for another actor, mailbox key or socket, it can create a second call instead of failing."},
+		Text: "If you reuse a key for another actor or mailbox key, it can create a second call instead of failing."},
 	{Name: "moving keys", Subject: "Limits of a [moving key](#how-keys-move)", Test: "TestAMovingKeyHasAQueueOnEachSide",
 		Text: "The former and the new owner each apply priorities, `max_waiting` and the rate of retries only to their own calls."},
 	{Name: "delayed calls", Subject: "Delayed calls of a moving key",
@@ -32,7 +32,9 @@ var Differences = []Difference{
 	{Name: "batches", Subject: "The API method `Tasks/SubmitBatch`",
 		Text: "It fails with `INVALID` for actors or mailbox keys that are spread. The SDKs then send the calls one by one."},
 	{Name: "filling", Subject: "The setting [`batch`](../guides/batches.md)",
-		Text: "Without `per`, each shard fills its own batches. With `per`, a moving key's calls that wait for a retry stay at the former owner. They run there unbatched, outside the key's limits."},
+		Text: "Without `per`, each shard fills its own batches. " +
+			"With `per`, a key can move while one of its calls waits for a retry. " +
+			"That call then runs unbatched at the former owner, and is exempt from the key's limits, even `key_concurrency`."},
 	{Name: "moving batches", Subject: "Batches of a moving key",
 		Text: "A partly filled batch starts without waiting for `max_wait`. The key's new calls form the next batch."},
 	{Name: "settings", Subject: "Limits of the processor",
@@ -54,8 +56,9 @@ var Differences = []Difference{
 		Text: "It does not count toward `-w` or a quota."},
 	{Name: "silent borrower", Subject: "`-w`, while a shard is [lost](#failures)", Test: "TestALenderUsesItsSlotsWhileTheBorrowerIsSilent",
 		Text: "Within ten seconds, the other shards take back the slots that they lent it. Its calls may still be running, so the total can exceed `-w`."},
-	{Name: "places", Subject: "[Shared limits](../guides/limits.md#shared-limits) outside the home shard", Test: "TestOnlyAnExplanationHasTheCauseFromHome",
-		Text: "First, lists name the limit that a call waits for, but only `flowcli explain call` shows its state, such as full or paused. " +
+	{Name: "places", Subject: "Calls outside the home shard that have a [shared limit](../guides/limits.md#shared-limits)", Test: "TestOnlyAnExplanationHasTheCauseFromHome",
+		Text: "The home shard manages the limit, which has three effects. " +
+			"First, lists name the limit, but only `flowcli explain call` shows its state, such as full or paused. " +
 			"Second, a call can start a quarter of a second after the limit admits it, even if the limit was paused meanwhile. " +
 			"Third, a call [of unknown cost](../reference/shared-limits.md#estimates) delays the next call for at most a minute, instead of until the cost is known."},
 	{Name: "lost places", Subject: "Shared limits and lost shards", Test: "TestALostShardKeepsItsPlacesUntilARecovery",
