@@ -13,7 +13,10 @@ var settingsTop = strings.ReplaceAll(`# Settings
 <!-- Generated from messages/model.proto by ´make generate´. Do not edit. -->
 
 This page lists the settings of [sockets](#socket-settings) and [processors](#processor-settings).
-[Concepts](../concepts.md) defines both.
+[Concepts](../concepts.md) defines both. The guides have the rules for
+[stalls](../guides/retries.md#stall-instead-of-failing),
+[deadlines](../guides/timeouts.md#set-a-deadline), [´busy´](../guides/duplicates.md) and
+[batched functions](../guides/batches.md).
 
 A setting has the same name wherever you write it:
 
