@@ -111,6 +111,7 @@ var verbatim = regexp.MustCompile(`'[^' ][^']*\*[^']*'|\B--[a-z-]+|\B[*#]\B|@[a-
 
 // sentence converts the help of a flag to Markdown. A field's comment already is Markdown.
 func sentence(help string) string {
+	help = strings.ReplaceAll(help, ", in seconds or with a unit", "") // the top of the page says so
 	if strings.HasSuffix(help, ".") {
 		return help
 	}
