@@ -16,7 +16,7 @@ This page lists the settings of [sockets](#socket-settings) and [processors](#pr
 [Concepts](../concepts.md) defines both. The guides have the rules for
 [stalls](../guides/retries.md#stall-instead-of-failing),
 [deadlines](../guides/timeouts.md#set-a-deadline), [´busy´](../guides/duplicates.md) and
-[batched functions](../guides/batches.md).
+[´batch´](../guides/batches.md).
 
 A setting has the same name wherever you write it:
 

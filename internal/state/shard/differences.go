@@ -33,8 +33,8 @@ var Differences = []Difference{
 		Text: "It fails with `INVALID` for actors or mailbox keys that are spread. The SDKs then send the calls one by one."},
 	{Name: "filling", Subject: "The setting [`batch`](../guides/batches.md)",
 		Text: "Without `per`, each shard fills its own batches. " +
-			"With `per`, a key can move while one of its calls waits for a retry. " +
-			"That call then runs unbatched at the former owner, and is exempt from the key's limits, even `key_concurrency`."},
+			"With `per`, a key can move while one of its calls waits for a retry, unless `key_concurrency` is 1. " +
+			"That call then runs unbatched at the former owner, and is exempt from the key's limits."},
 	{Name: "moving batches", Subject: "Batches of a moving key",
 		Text: "A partly filled batch starts without waiting for `max_wait`. The key's new calls form the next batch."},
 	{Name: "settings", Subject: "Limits of the processor",

@@ -27,9 +27,8 @@ func NoRetry(types ...ErrorType) Option {
 	return Option{"NoRetry", "no_retry", types, onTask | onMethod | onCall | onStep}
 }
 
-// AfterRetries sets after_retries: what happens to a call or step that has no retry left: "fail"
-// ends it, and "stall" keeps it queued until it is retried or its code changes; overrides the
-// processor's setting.
+// AfterRetries sets after_retries: whether a call or step that has no retry left fails, or stalls
+// until you act; overrides the processor's setting.
 //
 // It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod], calls and
 // steps.
@@ -78,8 +77,8 @@ func RunAhead() Option {
 	return Option{"RunAhead", "run_ahead", true, onMethod}
 }
 
-// Alone sets alone: give each call a process and a CPU of its own, even if the project has the
-// setting concurrency. Use it for code that is not thread-safe, or that waits and then computes.
+// Alone sets alone: give each call a process and a CPU of its own, even if the project's other
+// calls share processes. Use it for code that is not thread-safe, or that waits and then computes.
 //
 // It applies to [HandleTask], [HandleDurable], [HandleMethod], [HandleDurableMethod].
 func Alone() Option {
@@ -113,8 +112,8 @@ func Per(value string) Option {
 }
 
 // KeyConcurrency sets key_concurrency: maximum number of calls in progress for each value of the
-// argument named by [Per]; 0 means no limit. With debounce, cache, or busy set to join or replace,
-// 0 acts as 1.
+// argument named by [Per]; 0 means no limit. But 0 acts as 1 if "debounce" or "cache" is set, or if
+// "busy" is "join" or "replace".
 //
 // It applies to [HandleTask], [HandleDurable], [HandleLimit].
 func KeyConcurrency(n int) Option {
@@ -137,11 +136,9 @@ func MaxWaiting(n int) Option {
 	return Option{"MaxWaiting", "max_waiting", n, onTask | onDurable | onMethod | onDurableMethod}
 }
 
-// Busy sets busy: what to do with a new call when its group of calls (see [Per]) is at its
-// concurrency limit. "wait" queues the call. "join" does not run it, and returns the result of the
-// group's oldest unfinished call. "replace" cancels the group's unfinished calls and runs the new
-// one. Without [Per], both need equal run tags, and "join" also needs equal arguments (default
-// wait).
+// Busy sets busy: what a new call does when its group of calls (see [Per]) is at its concurrency
+// limit: "wait" for its turn, "join" an unfinished call to share its result, or "replace" the
+// unfinished calls (default wait).
 //
 // It applies to [HandleTask], [HandleDurable].
 func Busy(value string) Option {
@@ -157,8 +154,8 @@ func Debounce(d time.Duration) Option {
 }
 
 // MaxWait sets max_wait: maximum time that [Debounce] can delay a call while newer calls keep
-// arriving; 0 means no limit. With batch, how long a call waits for its batch to fill (default
-// 100ms).
+// arriving; 0 means no limit. For a batched function, how long a call waits for its batch to fill
+// (default 100ms).
 //
 // It applies to [HandleTask], [HandleDurable].
 func MaxWait(d time.Duration) Option {
