@@ -141,9 +141,12 @@ class Changes(unittest.TestCase):
         self.expect_spellings_reported(complete=True)
 
     def test_planted_bugs(self):
-        faults = Run(matching("python", "^(field, declared conversion, back|answer, narrow)"), External, True, PLANTS).faults
-        self.assertEqual(faults.keys(), {"field, declared conversion, back", "answer, narrow, forward"}, faults)
-        self.assertIn("has finished, but should have stalled", faults["field, declared conversion, back"][-1])
+        faults = Run(matching("python", "^(index, declared conversion, back|answer, narrow)"), External, True, PLANTS).faults
+        self.assertEqual(faults.keys(), {"index, declared conversion, back", "answer, narrow, forward"}, faults)
+        # After a rollback, the node stalls the calls even without markers. But the check and the lookups rely on them.
+        check, lookup = faults["index, declared conversion, back"]
+        self.assertEqual(check, "check --strict found nothing")
+        self.assertIn("the index of amount has", lookup)
         self.assertIn("has asked again", faults["answer, narrow, forward"][-1])
 
 
