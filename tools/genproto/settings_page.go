@@ -81,7 +81,11 @@ func (s setting) facts() []string {
 		facts = append(facts, "Aliases: "+quoted(s.Aliases))
 	}
 	if len(s.Decorators) > 0 {
-		facts = append(facts, "Simulated by `testing.local`: "+string(modelledLocally[s.Name]))
+		when := string(modelledLocally[s.Name])
+		if s.Name == "max_wait" { // it has another meaning for batches
+			when = "only with `batch`"
+		}
+		facts = append(facts, "Simulated by `testing.local`: "+when)
 	}
 	var places []string
 	for _, decorator := range s.Decorators {
