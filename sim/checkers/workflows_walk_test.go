@@ -286,6 +286,7 @@ func rerunOf(old messages.CallID) messages.CallID {
 // failures, so the original calls count for the rerun.
 func (w *workflowWalk) recordsWithReused() []*messages.Call {
 	all := append(recordsOf(w.sides[0].state), recordsOf(w.sides[1].state)...)
+	noteReusedWorkflows(all)
 	for _, member := range all {
 		if member.Socket != messages.WorkflowSocket || !slices.ContainsFunc(member.Events, func(e *messages.Event) bool { return strings.HasPrefix(e.Note, "from call ") }) {
 			continue
@@ -309,6 +310,24 @@ func (w *workflowWalk) recordsWithReused() []*messages.Call {
 		}
 	}
 	return all
+}
+
+// noteReusedWorkflows gives each reused step the workflow that its original returned. Two such steps
+// can have the same arguments but different results, because their workflows can handle different failures.
+func noteReusedWorkflows(all []*messages.Call) {
+	returned := map[string][]byte{}
+	for _, c := range all {
+		if len(c.Workflow) > 0 {
+			returned["from call "+messages.CallIDFrom(c.Id).String()] = c.Workflow
+		}
+	}
+	for _, c := range all {
+		for _, e := range c.Events {
+			if workflow := returned[e.Note]; workflow != nil {
+				c.Workflow = workflow
+			}
+		}
+	}
 }
 
 // run performs actions in random order until none remain.
