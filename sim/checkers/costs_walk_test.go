@@ -54,9 +54,6 @@ func TestCostRatesHoldUnderFaults(t *testing.T) {
 
 // addCosts gives the limited sockets an estimate, and most attempts a real cost of up to twice as much.
 func (w *statefulWalk) addCosts(command proto.Message) {
-	if !w.costs {
-		return
-	}
 	switch m := command.(type) {
 	case *messages.ConfigureSocket:
 		if m.SharedLimit != "" {

@@ -186,7 +186,10 @@ func (w *statefulWalk) grant(p *walkSide, slot string) {
 // do applies a command, sometimes on a replica whose caches are empty.
 func (w *statefulWalk) do(p *walkSide, m proto.Message) *messages.Reply {
 	w.t.Helper()
-	w.addCosts(m)
+	if w.costs {
+		w.addCosts(m)
+		m = proto.Clone(m) // the log must not show a cost that is added when m is proposed again
+	}
 	c, err := messages.NewCommand(m)
 	if err != nil {
 		w.t.Fatal(err)
