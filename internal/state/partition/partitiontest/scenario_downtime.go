@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/elasticcode/flow/internal/state/kv"
 	"github.com/elasticcode/flow/internal/state/partition"
 	"github.com/elasticcode/flow/internal/state/partition/invariants"
 	"github.com/elasticcode/flow/internal/state/partition/state/call"
@@ -42,13 +43,14 @@ func (s *Scenario) withDowntime(random *rand.Rand) {
 	r := s.fork(steps[first].Before, since)
 	r.Suspend()
 	fireTimers(r)
+	leaders := leaderIDs{}
 	tolerance := conditions.Tolerance(func(f conditions.Field, want, got any) bool {
 		// The ID of a relayed call depends on when it was received.
 		if f.Is("Call.leader") || f.Is("Call.waiting") && strings.HasPrefix(want.(string), "follows call ") {
 			return true
 		}
 		if f.Is("note", "waiting", "message", "reason") { // these can contain dates
-			return digits.ReplaceAllString(want.(string), "") == digits.ReplaceAllString(got.(string), "")
+			return digits.ReplaceAllString(leaders.inText(want.(string)), "") == digits.ReplaceAllString(got.(string), "")
 		}
 		if f.Is("BlobPlacement.ticket") {
 			return r.SameTime(f, int64(want.(uint64)), int64(got.(uint64)))
@@ -60,6 +62,9 @@ func (s *Scenario) withDowntime(random *rand.Rand) {
 		r.MoveTo(step)
 		commands := s.commandsFor(r, step)
 		for _, m := range commands {
+			if report, ok := m.(*messages.EndedStep); ok {
+				leaders.redirect(report, step.Before, r.State)
+			}
 			conditions.Rewrite(m, func(f conditions.Field, value any) any {
 				if f.Is("BlobPlacement.ticket") {
 					return uint64(r.Delayed(int64(value.(uint64))))
@@ -80,6 +85,36 @@ func (s *Scenario) withDowntime(random *rand.Rand) {
 		tolerance.Results(step, results)
 	}
 	s.sameCalls(r, tolerance)
+}
+
+// leaderIDs maps the baseline's leaders of relayed calls to those of a replay. A call that is received after
+// the downtime has another leader.
+type leaderIDs map[messages.CallID]messages.CallID
+
+// redirect makes the report of a relayed call's leader come from the leader that the call has in the replay.
+func (l leaderIDs) redirect(report *messages.EndedStep, baseline, replay kv.View) {
+	follower := messages.CallIDFrom(report.Relay)
+	was, is := leaderOf(baseline, follower), leaderOf(replay, follower)
+	if !was.IsZero() && !is.IsZero() && was == messages.CallIDFrom(report.Call) {
+		l[was], report.Call = is, is.Bytes()
+	}
+}
+
+// inText replaces the baseline's leaders in a text.
+func (l leaderIDs) inText(text string) string {
+	for was, is := range l {
+		text = strings.ReplaceAll(text, was.String(), is.String())
+	}
+	return text
+}
+
+// leaderOf returns the leader of a stored call, or the zero ID.
+func leaderOf(view kv.View, id messages.CallID) messages.CallID {
+	place, ok := call.Find(view, id)
+	if !ok {
+		return messages.CallID{}
+	}
+	return messages.CallIDFrom(call.At(view, place).Leader)
 }
 
 // isOpenSince reports whether a call has waited for an answer since the given time.
