@@ -38,12 +38,13 @@ func (s *Scenario) withLargeValues(random *rand.Rand) {
 		}
 		return f.Is("size", "large", "retained_bytes", "Step.trail", "shares_deadline")
 	})
+	encoded := encodedArguments(s.steps())
 	for _, step := range s.steps() {
 		l.MoveTo(step)
 		commands := step.Commands()
 		for _, m := range commands {
 			if !claimsTurn(m) {
-				conditions.Rewrite(m, l.enlarge)
+				l.enlargeCommand(m, encoded)
 			}
 		}
 		tolerance.Results(step, l.Apply(commands...))
@@ -61,10 +62,49 @@ func claimsTurn(m proto.Message) (found bool) {
 	return found
 }
 
+// encodedArguments returns the document and input of each workflow in Complete.workflow. Those are encoded, so
+// they keep their form.
+func encodedArguments(steps []conditions.Step) (all []*messages.Arguments) {
+	for _, step := range steps {
+		for _, m := range step.Commands() {
+			var returned messages.StartWorkflow
+			if done, ok := m.(*messages.Complete); ok && proto.Unmarshal(done.Workflow, &returned) == nil && returned.Call != nil {
+				all = append(all, returned.Call.Arguments)
+			}
+		}
+	}
+	return all
+}
+
+// returnedElsewhere returns the call of a workflow that a function has returned in another partition, or nil.
+func returnedElsewhere(m proto.Message) *messages.Enqueue {
+	switch m := m.(type) {
+	case *messages.SendCall:
+		return m.GetReturned().GetWorkflow().GetCall()
+	case *messages.EndedStep:
+		return m.GetNext().GetCall()
+	}
+	return nil
+}
+
 type enlarger struct {
 	*conditions.Replica
 	salt  uint64
 	texts map[string][]byte // cache of plain, by reference
+}
+
+// enlargeCommand enlarges a command's values. A returned workflow keeps its document and input if an encoded one
+// has the same, because it resumes that workflow only if they are equal.
+func (l *enlarger) enlargeCommand(m proto.Message, encoded []*messages.Arguments) {
+	c := returnedElsewhere(m)
+	if c == nil || !slices.ContainsFunc(encoded, func(a *messages.Arguments) bool { return proto.Equal(a, c.Arguments) }) {
+		conditions.Rewrite(m, l.enlarge)
+		return
+	}
+	kept := c.Arguments
+	c.Arguments = nil
+	conditions.Rewrite(m, l.enlarge)
+	c.Arguments = kept
 }
 
 // enlarge returns a value's larger form. Equal values get the same form, as they do in a network.
