@@ -29,7 +29,8 @@ LOCAL_REFUSALS: dict[str, dict[str, Any]] = yaml.safe_load((HERE / "local_refusa
 
 
 def is_exempt(title: str, case: dict[str, Any]) -> bool:
-    return sharded.exempts(title, sharded.Reason[case["unsharded"]] if "unsharded" in case else None)
+    reason = case.get("unsharded", case.get("unraised") if sharded.RAISES else None)
+    return sharded.exempts(title, sharded.Reason[reason] if reason else None)
 
 
 def run_case(title: str, case: dict[str, Any], project: Project, other: str) -> None:

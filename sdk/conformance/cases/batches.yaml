@@ -1,4 +1,5 @@
 a full batch starts, and each caller gets its own result:
+  unraised: COUNTS_PER_SHARD # a moving key's partly filled batch starts early
   do:
     - stop_clock
     - {call: tally, with: {tenant: $id, n: 1}, as: a}
@@ -15,6 +16,7 @@ a full batch starts, and each caller gets its own result:
     - {result: "6 in 2,6"}
 
 a returned error fails only its member:
+  unraised: COUNTS_PER_SHARD # a moving key's partly filled batch starts early
   do:
     - stop_clock
     - {call: tally, with: {tenant: $id, n: 1, does: decline}, as: declined}
@@ -24,6 +26,7 @@ a returned error fails only its member:
     - {result: "2 in 1,2"}
 
 if the function raises, members get only the error's type:
+  unraised: COUNTS_PER_SHARD # a moving key's partly filled batch starts early
   do:
     - stop_clock
     - {call: tally, with: {tenant: $id, n: 1}}
@@ -33,6 +36,7 @@ if the function raises, members get only the error's type:
     - {error: {type: Declined, code: null, omits: declined}, of: poison}
 
 one poisoned member fails alone, given retries:
+  unraised: COUNTS_PER_SHARD # a moving key's partly filled batch starts early
   do:
     - stop_clock
     - {call: retried_tally, with: {tenant: $id, n: 1}, as: a}
@@ -47,6 +51,7 @@ one poisoned member fails alone, given retries:
     - {dead: [Declined]}
 
 a cancelled call leaves its batch:
+  unraised: COUNTS_PER_SHARD # a moving key's partly filled batch starts early
   do:
     - stop_clock
     - {call: tally, with: {tenant: $id, n: 1}}
@@ -79,6 +84,7 @@ a returned snooze delays only its member:
     - {result: 1, of: snoozed}
 
 a list of the wrong length is a bad result for every member:
+  unraised: COUNTS_PER_SHARD # a moving key's partly filled batch starts early
   do:
     - stop_clock
     - {call: tally, with: {tenant: $id, n: 1}}
