@@ -97,7 +97,7 @@ func TestReleaseThatJoinsByURLRunsOnlyItsPools(t *testing.T) {
 
 func TestEveryPodHasRequestsAndAPriorityClass(t *testing.T) {
 	r := newRelease(t, "restricted")
-	out, err := r.tryHelm("template", "flow", chart, "--set-json", "image.tag=20300101", "--set", threeZones+",secrets.create=false,keda.unsafeSsl=false,pools.default.maxReplicas=3,priorityClassName=usual,servers.priorityClassName=high")
+	out, err := r.tryHelm("template", "flow", chart, "--set-json", "image.tag=20300101", "--set", threeZones+",servers.layout=perZone,secrets.create=false,keda.unsafeSsl=false,pools.default.maxReplicas=3,priorityClassName=usual,servers.priorityClassName=high")
 	r.must(err)
 	pods := slices.DeleteFunc(strings.Split(out, "\n---"), func(o string) bool { return !strings.Contains(o, " containers:") })
 	if len(pods) != 7 {
