@@ -145,13 +145,30 @@ func TestPipInstallsWhatUVDoesNot(t *testing.T) {
 }
 
 func TestPipDoesNotReplaceUVForAProjectWithItsOwnIndex(t *testing.T) {
-	s, wheels := sourceWithWheels(t)
-	publishUV(t, wheels, "echo access denied; exit 2")
-	r := codetest.NewRepository(t, map[string]string{"m.py": "", "pyproject.toml": "[project]\nname = 'm'\n[build-system]\n[[tool.uv.index]]\nurl = 'file:///private'\n"})
-	_, said, err := prepareWith(t, s, r.Processor("m"), "")
-	codetest.WantError(t, err, messages.Invalid, "uv: exit status 2", "access denied")
-	if strings.Contains(said, "trying pip") {
-		t.Error(said)
+	for name, c := range map[string]struct {
+		script, setting string
+		kind            messages.KindError
+		want            string
+	}{
+		"uv is not available":    {"", "", messages.Unavailable, "only uv reads the indexes"},
+		"uv fails":               {"echo access denied; exit 2", "", messages.Invalid, "access denied"},
+		"uv lacks a pip setting": {"exit 0", "PIP_PREFER_BINARY", messages.Invalid, "pip's setting prefer-binary"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, wheels := sourceWithWheels(t)
+			if c.script != "" {
+				publishUV(t, wheels, c.script)
+			}
+			if c.setting != "" {
+				t.Setenv(c.setting, "1")
+			}
+			r := codetest.NewRepository(t, map[string]string{"m.py": "", "pyproject.toml": "[project]\nname = 'm'\n[build-system]\n[[tool.uv.index]]\nurl = 'file:///private'\n"})
+			_, said, err := prepareWith(t, s, r.Processor("m"), "")
+			codetest.WantError(t, err, c.kind, c.want)
+			if strings.Contains(said, "trying pip") {
+				t.Error(said)
+			}
+		})
 	}
 }
 

@@ -91,6 +91,10 @@ func (b *builder) makeInstaller(ctx context.Context, s *Installer) error {
 			return nil
 		}
 	}
+	if b.needs.needsUV { // pip could install an unrelated package with the same name
+		return messages.Errorf(messages.Unavailable, "build environment", b.checkout.Module.Name, "only uv reads the indexes and sources in [tool.uv], and this node cannot download uv").
+			WithHint("add uv to the node's PATH")
+	}
 	return b.usePip(ctx)
 }
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"time"
@@ -21,8 +20,6 @@ const (
 	// uvTimeout limits the install of uv. After a failure, builds use pip for uvRetryDelay.
 	uvTimeout    = 2 * time.Minute
 	uvRetryDelay = time.Hour
-	// exitUnsupported is the exit status of uvLauncher if pip has a setting that uv lacks.
-	exitUnsupported = 78
 )
 
 // uvLauncher runs uv with pip's settings.
@@ -53,7 +50,7 @@ func (s *Installer) UVTool(ctx context.Context, progress func(string)) string {
 			if ctx.Err() == nil {
 				s.uvFailed.Store(s.Now().Unix())
 				s.Logger.Warn("cannot install uv; Python packages are installed with pip", "error", err)
-				progress("cannot install uv: using pip")
+				progress("cannot install uv")
 			}
 			return ""
 		}
@@ -111,8 +108,7 @@ func (b *builder) runInstaller(ctx context.Context, env []string, dir string, ar
 	if err == nil || b.tool == "" || ctx.Err() != nil || isNoPackage(err) {
 		return err
 	}
-	var exit *exec.ExitError
-	if started := !errors.As(err, &exit) || exit.ExitCode() != exitUnsupported; started && b.needs.needsUV {
+	if b.needs.needsUV {
 		return err // pip could install an unrelated package with the same name
 	}
 	b.progress("uv did not install the packages: trying pip")

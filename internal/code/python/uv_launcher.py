@@ -1,6 +1,6 @@
 """Runs the uv command in the arguments with pip's settings, which uv does not read.
 
-It exits with status 78 if pip has a setting that it cannot pass on. The settings are passed as environment variables,
+It fails if pip has a setting that it cannot pass on. The settings are passed as environment variables,
 because they can contain passwords and command lines are public.
 """
 
@@ -11,7 +11,6 @@ import os
 import re
 import sys
 
-UNSUPPORTED = 78
 # pip's settings, each with uv's variable and the separator of its values.
 VARIABLES = {
     "index-url": ("UV_DEFAULT_INDEX", " "),
@@ -72,8 +71,7 @@ def requirements(command: list[str]) -> str:
 
 
 def unsupported(what: str) -> None:
-    print("uv is not used, because of " + what)
-    sys.exit(UNSUPPORTED)
+    sys.exit("uv is not used, because of " + what)
 
 
 def main() -> None:
