@@ -20130,6 +20130,7 @@ type ClassShards struct {
 	// follow when it ends, also after the move has finished. The caller must be allowed to list actors.
 	HeldBack []string `protobuf:"bytes,4,rep,name=held_back,json=heldBack,proto3" json:"held_back,omitempty"`
 	// During a move, the time since any reachable shard last took a step, in milliseconds.
+	// It is 0 if a shard in `moving_from` is unreachable.
 	Idle int64 `protobuf:"varint,5,opt,name=idle,proto3" json:"idle,omitempty"`
 	// The partitions that lack disk space, so that actors wait to move there.
 	LowSpace []uint32 `protobuf:"varint,6,rep,packed,name=low_space,json=lowSpace,proto3" json:"low_space,omitempty"`

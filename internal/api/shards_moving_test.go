@@ -95,3 +95,23 @@ func TestTheListOfShardsSaysHowLongAnActorHasBeenHeldBack(t *testing.T) {
 	}
 	s.expect("Objects/ListShards", `{"processor": "shop"}`, 200, actorAt(2), `"heldBackFor":`)
 }
+
+// Otherwise a single election would make a long move look stuck.
+func TestAMoveHasNoIdleTimeWhileItsFormerOwnerIsUnreachable(t *testing.T) {
+	for lost, wantsIdle := range map[uint32]bool{1: false, 2: true} {
+		s := newMovingCarts(t, 6)
+		s.OnQuery = func(q *messages.QueryRequest, view kv.View) (kv.View, error) {
+			if q.Group == lost {
+				return nil, messages.Errorf(messages.Unavailable, "query", "", "no quorum")
+			}
+			return view, nil
+		}
+		for range 20 { // each takes at least a millisecond, and none moves an actor
+			s.Change(3, &messages.Tick{})
+		}
+		_, _, text := s.Post("Objects/ListShards", `{"processor": "shop"}`)
+		if !strings.Contains(text, `"movingFrom":[1]`) || strings.Contains(text, `"idle":`) != wantsIdle {
+			t.Errorf("without partition %d: %s", lost, text)
+		}
+	}
+}

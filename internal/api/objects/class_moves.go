@@ -80,7 +80,12 @@ func (o *Service) describeMove(ctx context.Context, class shardquery.Class, all 
 		info.Actors = nil
 	}
 	info.LowSpace = slices.Compact(slices.Sorted(slices.Values(info.LowSpace)))
-	if slices.Sort(info.HeldBack); len(info.MovingFrom) > 0 && len(idle) > 0 {
+	slices.Sort(info.HeldBack)
+	// Only former owners take steps. The other shards look idle since the start of the move.
+	isLostSender := func(s *messages.ShardInfo) bool {
+		return s.Problem != "" && slices.Contains(info.MovingFrom, s.Partition)
+	}
+	if len(info.MovingFrom) > 0 && len(idle) > 0 && !slices.ContainsFunc(all, isLostSender) {
 		info.Idle = slices.Min(idle)
 	}
 	return nil
