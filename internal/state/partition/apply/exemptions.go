@@ -15,6 +15,9 @@ import (
 // call of an exempt run forwards the exemption to the sockets that it blocks itself. An exemption
 // ends when the missing message arrives, so an input exceeds its limit only by what the others hold
 // and by the calls in flight.
+//
+// A gate that joins oldest first would deadlock if a full input blocked the fallback or retry that replaces its
+// oldest placeholder. So it exempts that placeholder's run, and can exceed its limit by the rest of that run.
 
 // maxExemptions limits the runs in one message to another partition.
 const maxExemptions = 1024
@@ -147,8 +150,18 @@ func (r exemptionRule) exempts(run messages.CallID) bool {
 	lacks := func(in gate.Input) bool { return gate.Lacks(r.view, r.target.Number, in, run) }
 	return slices.ContainsFunc(r.fed, func(in gate.Input) bool {
 		waits := slices.ContainsFunc(r.partners(in), func(other gate.Input) bool { return !lacks(other) })
-		return (forwards || waits) && lacks(in)
+		return (forwards || waits) && lacks(in) || slices.Contains(r.awaited(in), run)
 	})
+}
+
+// awaited returns the run of a full input's oldest placeholder, if it has one.
+func (r exemptionRule) awaited(in gate.Input) []messages.CallID {
+	if slices.Contains(r.target.Stuffed, in.Key) {
+		if run, ok := gate.AwaitedRun(r.view, r.target.Number, in.Key); ok {
+			return []messages.CallID{run}
+		}
+	}
+	return nil
 }
 
 // partners returns the other non-empty inputs that a full input is joined with by run.
@@ -168,6 +181,9 @@ func (r exemptionRule) partners(in gate.Input) (all []gate.Input) {
 func (r exemptionRule) candidates() (runs []messages.CallID) {
 	if slices.ContainsFunc(r.fed, func(in gate.Input) bool { return len(r.partners(in)) > 0 }) {
 		runs = gate.Runs(r.view, r.target.Number)
+	}
+	for _, in := range r.fed {
+		runs = append(runs, r.awaited(in)...)
 	}
 	for _, target := range r.target.Blocked {
 		runs = append(runs, exempt.Received(r.target.Number, target).Runs(r.view)...)

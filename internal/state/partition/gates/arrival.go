@@ -130,8 +130,20 @@ func admit(ctx *apply.Context, k *socket.Socket, in gate.Input, a *messages.Arri
 func put(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
 	setTimeout(ctx, k, a)
 	k.Gate.Put(ctx.Tx, k.Number, a)
-	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
 	gate.Save(ctx.Tx, a)
+	reviewRuns(ctx, k, a)
+}
+
+// reviewRuns notes the runs whose exemptions can change when an arrival enters or leaves its gate.
+func reviewRuns(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
+	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
+	if !isPlaceholder(a) {
+		return
+	}
+	ctx.ReviewRun(k, messages.CallIDFrom(a.Placeholder.Run))
+	if next, ok := gate.AwaitedRun(ctx.Tx, k.Number, a.Input); ok {
+		ctx.ReviewRun(k, next)
+	}
 }
 
 // record assigns an arrival's position and indexes its ID.
@@ -287,7 +299,7 @@ func endCancelled(ctx *apply.Context, a *messages.Arrival, reason string) {
 // withdrawArrival removes a waiting arrival from its gate.
 func withdrawArrival(ctx *apply.Context, k *socket.Socket, a *messages.Arrival) {
 	k.Gate.Take(ctx.Tx, k.Number, a)
-	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
+	reviewRuns(ctx, k, a)
 	if a.Expires != 0 {
 		timer.Drop(ctx.Tx, TimeoutTimer(a))
 	}

@@ -59,8 +59,10 @@ func DeliverPlaceholder(ctx *apply.Context, m *messages.SendPlaceholder) {
 	switch {
 	case isWaitingPlaceholder(known):
 		if bytes.Equal(known.Placeholder.Call, p.Call) == p.Dropped { // either the call was dropped, or its retry has failed too
+			reviewRuns(ctx, k, known) // a retry can belong to another run
 			known.Placeholder = p
 			gate.Save(ctx.Tx, known)
+			reviewRuns(ctx, k, known)
 			resume(ctx, k)
 		}
 	case p.Dropped:

@@ -77,7 +77,7 @@ func Expire(ctx *apply.Context, seq uint64) {
 		return
 	}
 	k.Gate.Take(ctx.Tx, k.Number, a)
-	ctx.ReviewRun(k, messages.CallIDFrom(a.Tracking))
+	reviewRuns(ctx, k, a)
 	makeDeadLetter(ctx, a, storedtext.GateTimeout.At(ctx.Partition.Level, k.Config.Name, apply.DurationText(ctx.Now-a.Received), gate.Shown(missing)))
 	ctx.Settle(k)
 }

@@ -89,6 +89,11 @@ func (c *check) neededRuns(k *socket.Socket, source string, missing runSet) runS
 			maps.DeleteFunc(runs, func(run messages.CallID, _ bool) bool { return present[run] })
 		}
 		maps.Copy(needed, runs)
+		if gated && slices.Contains(k.Stuffed, in.Key) {
+			if p := c.oldestPlaceholder(k, in); p != nil && !p.Items {
+				needed[messages.CallIDFrom(p.Run)] = true
+			}
+		}
 	}
 	return needed
 }
@@ -99,4 +104,13 @@ func (c *check) runsAt(k *socket.Socket, in gate.Input) runSet {
 		runs[messages.CallIDFrom(gate.Get(c.view, seq).Tracking)] = true
 	}
 	return runs
+}
+
+func (c *check) oldestPlaceholder(k *socket.Socket, in gate.Input) *messages.Placeholder {
+	for seq := range k.Gate.Waiting(c.view, k.Number, in.Key) {
+		if p := gate.Get(c.view, seq).Placeholder; p != nil {
+			return p
+		}
+	}
+	return nil
 }

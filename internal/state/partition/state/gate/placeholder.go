@@ -48,6 +48,16 @@ func OldestPlaceholder(view kv.View, socket uint32, input string) uint64 {
 	return 0
 }
 
+// AwaitedRun returns the run that can replace an input's oldest placeholder. It reports false if there is none.
+func AwaitedRun(view kv.View, socket uint32, input string) (messages.CallID, bool) {
+	seq := OldestPlaceholder(view, socket, input)
+	if seq == 0 {
+		return messages.CallID{}, false
+	}
+	p := Get(view, seq).Placeholder
+	return messages.CallIDFrom(p.Run), !p.Items
+}
+
 // HasPlaceholder reports whether a placeholder waits at a gate.
 func HasPlaceholder(view kv.View, socket uint32) bool {
 	for range positions(view, binary.BigEndian.AppendUint32([]byte(placeholders), socket)) {
