@@ -92,7 +92,8 @@ class Inspector(Client):
         self.stream = socket.create_connection(("127.0.0.1", port), HUNG)
         self.connection = websocket.create_connection(url, socket=self.stream)
         self.ask("Debugger.enable")
-        (script,) = [message["params"] for message in self.unread if message["params"].get("url") == file.as_uri()]
+        while (script := self.wait("method", "Debugger.scriptParsed")["params"])["url"] != file.as_uri():
+            pass  # the worker opens its port before it loads the module
         source_map = json.loads(base64.b64decode(script["sourceMapURL"].partition("base64,")[2]))
         assert source_map["sources"] in ([str(file)], [file.as_uri()]), source_map
 
