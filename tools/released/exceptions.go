@@ -16,7 +16,7 @@ var (
 	exception = regexp.MustCompile(`^((?:old|new)/\S+) +\| (.+?) +\| ((?:private name|wording|corrected result|older node|newer format): .+)$`)
 	// failedTest matches a failure in the output of unittest, pytest, go test or node --test. The name of
 	// a failed setUpClass includes its class, so that its exception covers no other class.
-	failedTest = regexp.MustCompile(`(?m)^(?:ERROR: (setUpClass \(\S+\))|(?:FAIL|ERROR): (\w+) \(|(?:FAILED|ERROR) (\S+\.py\S*)| *--- FAIL: (\S+)| *not ok \d+ - (.+))`)
+	failedTest = regexp.MustCompile(`(?m)^(?:ERROR: (setUpClass \(\S+\))|(?:FAIL|ERROR): (\w+) \(|(?:FAILED|ERROR) (\S+\.py\S*)| *--- FAIL: (\S+)| *not ok \d+ - (.+)| *✖ (.+) \([\d.]+ms\))`)
 	// completed matches the line that each of them prints after a failed run that did not crash.
 	completed = regexp.MustCompile(`(?m)^(FAILED \(|\d+ failed.* in \d|FAIL$|# fail \d)`)
 )

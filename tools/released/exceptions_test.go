@@ -35,6 +35,7 @@ func TestJobPassesOnlyIfExactlyItsExceptionsFail(t *testing.T) {
 		{"new/go", "--- FAIL: TestA (1s)\npanic: oops\n", exit, false},
 		{"new/pytest", "FAILED a.py::test_a - oops\n1 failed, 2 passed in 1.0s", exit, true},
 		{"new/typescript", "not ok 3 - sends a call\n# fail 1", exit, true},
+		{"new/typescript", "  ✖ sends a call (1.5ms)\n✖ failing tests:\nFAIL\n", exit, true},
 	} {
 		expected, err := exceptionsOf(file, c.job)
 		if err != nil {

@@ -23,11 +23,18 @@ if [ -z "${SHORT-}" ]; then
   go build -C "$trees/previous" -ldflags "-s -w -X github.com/elasticcode/flow/messages.Version=$previous" -o bin/ ./cmd/node ./cmd/flowcli
 fi
 
+# The release's examples need its versions of npm packages. A project from flowcli init needs those of its flowcli.
+libraries=sdk/conformance/libraries/nodejs
+NODE_EXTRA_CA_CERTS=$NPM_CERTIFICATES make -sC "$trees/old" {sdk/typescript,$libraries}/node_modules
+ln -s "$trees/old/$libraries/node_modules" "$trees/new/$libraries/"
+ln -s "$root/sdk/typescript/node_modules" "$trees/new/sdk/typescript/"
+
 for tree in "$trees"/{old,new}; do
   cd "$tree"
   # The conformance tests read an earlier release with git archive.
   git init -q
   echo "$objects" >.git/objects/info/alternates
+  git apply --allow-empty "$root/tools/released/tests.patch"
   # The release's harnesses query their nodes with another home directory, so they need an upgrade step.
   ln "$root/bin/node" bin/node.real
   printf '#!/bin/bash\nFLOW_LOCAL_TRUST=${FLOW_LOCAL_TRUST-true} exec -a "$0" %q "$@"\n' "$tree/bin/node.real" >bin/node
@@ -35,8 +42,6 @@ for tree in "$trees"/{old,new}; do
   ln -s "$release/bin/features.test" bin/
   ln -s "$root"/bin/env/{basic,python,programs,kafka} bin/env/
   ln -s "$trees/previous" bin/env/release
-  ln -s "$root/sdk/typescript/node_modules" sdk/typescript/
   ln -s "$root/sdk/typescript/vitest/node_modules" sdk/typescript/vitest/
-  ln -s "$root/sdk/conformance/libraries/nodejs/node_modules" sdk/conformance/libraries/nodejs/
   python3 -m compileall -q sdk/python/elasticcode
 done
