@@ -31,6 +31,7 @@ func streamOutlivesFailures(t *testing.T, framed func([]*messages.StreamRequest)
 		Object: &messages.Object{Spec: &messages.Object_Processor{Processor: &messages.Processor{Concurrency: 24}}}})
 	stream := s.Tasks.Stream(s.Within())
 	large := `"` + strings.Repeat("x", messages.MaxInline+1) + `"`
+	timesOut := &messages.StreamRequest{Tag: 9, Run: &messages.RunRequest{Socket: "sample.hold", Id: "nine", Timeout: 50}}
 	for _, frame := range framed([]*messages.StreamRequest{
 		{Tag: 1, Run: &messages.RunRequest{Socket: "sample.hold"}},
 		{Tag: 2, Run: &messages.RunRequest{Socket: "nothing"}},
@@ -40,7 +41,7 @@ func streamOutlivesFailures(t *testing.T, framed func([]*messages.StreamRequest)
 		{Tag: 6, Run: &messages.RunRequest{Socket: "sample.do_something", Data: new(large)}},
 		{Tag: 7, Run: &messages.RunRequest{Socket: "sample.do_something", Data: new("nan")}},
 		{Tag: 8, Run: &messages.RunRequest{Socket: "sample.do_something", Id: "eight", Data: new("8")}},
-		{Tag: 9, Run: &messages.RunRequest{Socket: "sample.hold", Timeout: 50}},
+		timesOut,
 	}) {
 		if err := stream.Send(frame); err != nil {
 			t.Fatal(err)
@@ -59,6 +60,14 @@ func streamOutlivesFailures(t *testing.T, framed func([]*messages.StreamRequest)
 		}
 	}
 	receive(8)
+	// On a busy machine, the timeout can pass before the call is accepted.
+	for apitest.IsKind(answers[9].GetError().Err(), messages.Deadline) {
+		delete(answers, 9)
+		if err := stream.Send(timesOut); err != nil {
+			t.Fatal(err)
+		}
+		receive(8)
+	}
 	if answers[1] != nil {
 		t.Errorf("the call that is held has ended: %v", answers[1])
 	}

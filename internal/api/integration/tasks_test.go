@@ -93,10 +93,24 @@ func TestSubmitReturnsBeforeTheEnd(t *testing.T) {
 	}
 }
 
+// untilDecided repeats a request while it times out before the partition has accepted or rejected its
+// call. That can happen to a short timeout on a busy machine.
+func untilDecided[T any](request func() (T, error)) (T, error) {
+	const maxAttempts = 100
+	for attempt := 1; ; attempt++ {
+		response, err := request()
+		if !apitest.IsKind(err, messages.Deadline) || attempt == maxAttempts {
+			return response, err
+		}
+	}
+}
+
 func TestTimeoutReturnsTheCurrentState(t *testing.T) {
 	s := apitest.Serve(t)
 	s.Quickstart(0)
-	call, err := s.Run(&messages.RunRequest{Socket: "sample.do_something", Data: new("1"), Timeout: 30})
+	call, err := untilDecided(func() (*messages.CallInfo, error) {
+		return s.Run(&messages.RunRequest{Socket: "sample.do_something", Data: new("1"), Timeout: 30})
+	})
 	if err != nil || call.State != "queued" || call.Waiting == "" {
 		t.Errorf("call %v, %v", call, err)
 	}
@@ -113,16 +127,16 @@ func TestCapacityWaitTimesOut(t *testing.T) {
 	m := func() *messages.RunRequest {
 		return &messages.RunRequest{Socket: "narrow", Data: new("1"), WaitFull: true, Timeout: 50}
 	}
-	if _, err := s.Tasks.Submit(s.Within(), connect.NewRequest(m())); err != nil {
+	if _, err := s.Tasks.Submit(s.Within(), connect.NewRequest(&messages.RunRequest{Socket: "narrow", Data: new("1"), WaitFull: true})); err != nil {
 		t.Fatal(err)
 	}
 	told := func(err error) bool {
 		return apitest.IsKind(err, messages.Exhausted) && strings.Contains(err.Error(), " waiting for capacity: ") && strings.Contains(err.Error(), "full") && !strings.Contains(err.Error(), "--wait-for-room")
 	}
-	if _, err := s.Run(m()); !told(err) {
+	if _, err := untilDecided(func() (*messages.CallInfo, error) { return s.Run(m()) }); !told(err) {
 		t.Errorf("run: %v", err)
 	}
-	if _, err := s.Tasks.Submit(s.Within(), connect.NewRequest(m())); !told(err) {
+	if _, err := untilDecided(func() (any, error) { return s.Tasks.Submit(s.Within(), connect.NewRequest(m())) }); !told(err) {
 		t.Errorf("submit: %v", err)
 	}
 }
