@@ -23,9 +23,9 @@ const (
 type outage struct{ from, to int64 }
 
 // TestScheduleThroughKills lets two schedules tick each second while the leader
-// of their partition is killed ten times. No tick is taken twice; under skip
-// only those are missing for which there was no leader; under the default, run_once, one call
-// stands for all that an outage has missed.
+// of their partition is killed ten times, and once more with a follower.
+// No tick is taken twice; under skip only those are missing for which there was no
+// leader; under the default, run_once, one call stands for all that an outage has missed.
 func TestScheduleThroughKills(t *testing.T) {
 	drill(t)
 	l := newLab(t, 3)
@@ -43,6 +43,8 @@ func TestScheduleThroughKills(t *testing.T) {
 	for range kills {
 		outages = append(outages, l.killLeader(group))
 	}
+	// An election is usually too quick to miss a tick.
+	outages = append(outages, l.loseQuorum(group, 2*time.Second))
 	before := len(l.ticks(skip))
 	l.until("ticks after the last kill", soon, func() bool { return len(l.ticks(skip)) > before+1 })
 	l.cli("schedule", "pause", skip)
@@ -81,6 +83,24 @@ func (l *lab) ticks(socket string) (calls []*messages.CallInfo) {
 func (l *lab) killLeader(group uint32) outage {
 	l.t.Helper()
 	killed, replaced := l.shared().KillLeader(group)
+	return outage{from: killed.UnixMicro(), to: replaced.UnixMicro()}
+}
+
+// loseQuorum kills a follower and the leader of a partition, and restarts them after the downtime.
+func (l *lab) loseQuorum(group uint32, downtime time.Duration) outage {
+	l.t.Helper()
+	shared := l.shared()
+	leader := l.node(shared.Leader(group))
+	follower := l.w.Nodes[(slices.Index(l.w.Nodes, leader)+1)%len(l.w.Nodes)]
+	follower.Kill()
+	killed := time.Now()
+	leader.Kill()
+	time.Sleep(downtime)
+	shared.Must(follower.Start())
+	l.until("another leader", soon, func() bool { return shared.Leader(group) != leader.Name })
+	replaced := time.Now()
+	shared.Must(leader.Start())
+	shared.AwaitReady()
 	return outage{from: killed.UnixMicro(), to: replaced.UnixMicro()}
 }
 
